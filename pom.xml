@@ -36,6 +36,7 @@
     <module>fabric-bom</module>
     <module>fabric-netstack</module>
     <module>fabric-api</module>
+    <module>fabric-protocol</module>
     <module>fabric-core</module>
     <module>fabric-jgroups</module>
     <module>fabric-agent</module>
@@ -136,6 +137,11 @@
       <dependency>
         <groupId>io.wgfabric</groupId>
         <artifactId>fabric-api</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.wgfabric</groupId>
+        <artifactId>fabric-protocol</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -722,9 +728,9 @@
                   <!-- The records in the signatures of FabricClient. -->
                   <include>io.wgfabric.core.wire.Api*</include>
                   <include>io.wgfabric.core.wire.*Info*</include>
-                  <include>io.wgfabric.core.wire.AgentlessDeviceMessages*</include>
-                  <include>io.wgfabric.core.wire.ApiProblemType</include>
-                  <include>io.wgfabric.core.wire.StatusResponse*</include>
+                  <include>io.wgfabric.protocol.internal.wire.AgentlessDeviceMessages*</include>
+                  <include>io.wgfabric.protocol.internal.wire.ApiProblemType</include>
+                  <include>io.wgfabric.protocol.internal.wire.StatusResponse*</include>
                   <include>io.wgfabric.javalin.http.FabricPlugin*</include>
                   <include>io.wgfabric.core.EmbeddedFabric*</include>
                   <include>io.wgfabric.core.Tenant*</include>
@@ -733,12 +739,12 @@
                   <include>io.wgfabric.core.Config*</include>
                   <include>io.wgfabric.core.NodeConfig*</include>
                   <include>io.wgfabric.core.AuditVerifier*</include>
-                  <include>io.wgfabric.core.codec.Jackson2Module*</include>
-                  <include>io.wgfabric.core.codec.Jackson3Module*</include>
+                  <include>io.wgfabric.core.internal.codec.Jackson2Module*</include>
+                  <include>io.wgfabric.core.internal.codec.Jackson3Module*</include>
                 </includes>
                 <excludes>
-                  <exclude>io.wgfabric.manager.client.FabricClient#using(io.wgfabric.agent.client.ControlPlaneClient)</exclude>
-                  <exclude>io.wgfabric.core.TokenIssuer#TokenIssuer(io.wgfabric.core.replica.FabricStateReplica,io.wgfabric.core.manager.ClusterKeyring)</exclude>
+                  <exclude>io.wgfabric.manager.client.FabricClient#using(io.wgfabric.protocol.internal.client.ControlPlaneClient)</exclude>
+                  <exclude>io.wgfabric.core.TokenIssuer#TokenIssuer(io.wgfabric.core.internal.replica.FabricStateReplica,io.wgfabric.core.internal.manager.ClusterKeyring)</exclude>
                 </excludes>
                 <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
                 <ignoreMissingClasses>true</ignoreMissingClasses>

@@ -11,7 +11,7 @@
 
   <artifactId>fabric-core</artifactId>
   <name>WireGuard Fabric Core</name>
-  <description>The pure state machine, codec, crypto, netmap, and an in-process log.</description>
+  <description>The state machine, and the token, IPAM and configuration APIs on top of it.</description>
 
   <properties>
     <module.name>io.wgfabric.core</module.name>
@@ -20,11 +20,7 @@
   <dependencies>
     <dependency>
       <groupId>io.wgfabric</groupId>
-      <artifactId>fabric-api</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>tools.jackson.core</groupId>
-      <artifactId>jackson-databind</artifactId>
+      <artifactId>fabric-protocol</artifactId>
     </dependency>
     <!-- Jackson2Module is for applications that already use Jackson 2. -->
     <dependency>
@@ -35,14 +31,6 @@
     <dependency>
       <groupId>org.pcollections</groupId>
       <artifactId>pcollections</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.bitbucket.b_c</groupId>
-      <artifactId>jose4j</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.bouncycastle</groupId>
-      <artifactId>bcpkix-jdk18on</artifactId>
     </dependency>
     <dependency>
       <groupId>com.tngtech.archunit</groupId>

@@ -1,4 +1,4 @@
-import io.wgfabric.manager.server.ManagerApiClientFactory;
+import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -3,9 +3,9 @@ package io.wgfabric.examples;
 import io.javalin.Javalin;
 import io.javalin.http.Context;
 import io.javalin.http.ForbiddenResponse;
-import io.wgfabric.core.codec.Json;
 import io.wgfabric.javalin.http.FabricPlugin;
 import io.wgfabric.manager.EmbeddedManager;
+import io.wgfabric.protocol.internal.codec.Json;
 
 /**
  * An online shop that sells edge devices, with a manager embedded in Javalin. Edge devices and staff share one port.

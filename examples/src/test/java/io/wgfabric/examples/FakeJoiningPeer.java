@@ -1,10 +1,10 @@
 package io.wgfabric.examples;
 
-import io.wgfabric.agent.JoinClient;
-import io.wgfabric.agent.LocalNodeStore;
+import io.wgfabric.agent.internal.JoinClient;
+import io.wgfabric.agent.internal.LocalNodeStore;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.core.storage.IdentityStore;
+import io.wgfabric.protocol.internal.storage.IdentityStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.wgfabric.examples;
 
 import io.javalin.Javalin;
-import io.wgfabric.core.log.RaftMemberStatus;
-import io.wgfabric.core.replica.FabricStateReplica;
+import io.wgfabric.core.internal.log.RaftMemberStatus;
+import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.javalin.http.FabricPlugin;
 import io.wgfabric.manager.EmbeddedManager;
 import java.io.IOException;

@@ -13,8 +13,8 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.manager.EmbeddedManager.Phase;
+import io.wgfabric.protocol.internal.wire.RaftRole;
 import io.wgfabric.simulation.machine.Await;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -269,7 +269,7 @@ class SharedChannelTest {
         return Await.value(
                 "a leader",
                 () -> managers.stream()
-                        .filter(node -> node.raftStatus().role() == RaftMemberStatus.Role.LEADER)
+                        .filter(node -> node.raftStatus().role() == RaftRole.LEADER)
                         .findFirst());
     }
 

@@ -1,10 +1,10 @@
 package io.wgfabric.examples;
 
-import io.wgfabric.core.crypto.JoinToken;
-import io.wgfabric.core.crypto.PinnedTrustManager;
-import io.wgfabric.core.crypto.TlsContexts;
-import io.wgfabric.manager.storage.HostPort;
-import io.wgfabric.manager.storage.ServerSettings;
+import io.wgfabric.manager.internal.storage.HostPort;
+import io.wgfabric.manager.internal.storage.ServerSettings;
+import io.wgfabric.protocol.internal.crypto.JoinToken;
+import io.wgfabric.protocol.internal.crypto.PinnedTrustManager;
+import io.wgfabric.protocol.internal.crypto.TlsContexts;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;

@@ -1,8 +1,8 @@
 package io.wgfabric.cli;
 
-import io.wgfabric.agent.Agent;
-import io.wgfabric.agent.ClusterLeaveClient;
-import io.wgfabric.agent.LocalNodeStore;
+import io.wgfabric.agent.internal.Agent;
+import io.wgfabric.agent.internal.ClusterLeaveClient;
+import io.wgfabric.agent.internal.LocalNodeStore;
 import io.wgfabric.cli.support.FastArgParser;
 import java.io.Closeable;
 import java.io.IOException;

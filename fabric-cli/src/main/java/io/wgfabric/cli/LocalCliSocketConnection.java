@@ -1,6 +1,6 @@
 package io.wgfabric.cli;
 
-import io.wgfabric.core.wire.BuildVersion;
+import io.wgfabric.protocol.internal.BuildVersion;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.URL;

@@ -5,7 +5,7 @@ import static jdk.net.ExtendedSocketOptions.SO_PEERCRED;
 
 import io.wgfabric.cli.LocalCliSocketConnection.FrameType;
 import io.wgfabric.cli.output.Terminal;
-import io.wgfabric.core.storage.NodeDataFileName;
+import io.wgfabric.protocol.internal.storage.NodeDataFileName;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.Writer;

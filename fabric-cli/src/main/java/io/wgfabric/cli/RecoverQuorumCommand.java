@@ -6,7 +6,7 @@ import static java.util.Objects.requireNonNull;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.cli.support.ApiClientOptions;
 import io.wgfabric.cli.support.PassphraseOptions;
-import io.wgfabric.manager.server.QuorumRecovery;
+import io.wgfabric.manager.internal.server.QuorumRecovery;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;

@@ -1,6 +1,5 @@
 package io.wgfabric.cli;
 
-import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.cli.admin.AccessPolicyCommand;
 import io.wgfabric.cli.admin.AgentlessDeviceCommand;
@@ -23,6 +22,7 @@ import io.wgfabric.cli.logging.ConsoleLogging;
 import io.wgfabric.cli.output.ErrorMessageFormatter;
 import io.wgfabric.cli.output.Terminal;
 import io.wgfabric.cli.support.LazySubcommands;
+import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;

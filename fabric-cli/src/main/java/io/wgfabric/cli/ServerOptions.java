@@ -1,12 +1,12 @@
 package io.wgfabric.cli;
 
-import io.wgfabric.agent.system.DefaultNodeName;
-import io.wgfabric.agent.system.WireGuardPorts;
+import io.wgfabric.agent.internal.system.DefaultNodeName;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.cli.support.ApiClientOptions;
-import io.wgfabric.manager.server.ReplicatedLogFactory;
-import io.wgfabric.manager.storage.HostPort;
-import io.wgfabric.manager.storage.ServerSettings;
+import io.wgfabric.manager.internal.server.ReplicatedLogFactory;
+import io.wgfabric.manager.internal.storage.HostPort;
+import io.wgfabric.manager.internal.storage.ServerSettings;
+import io.wgfabric.protocol.internal.system.WireGuardPorts;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.function.Consumer;

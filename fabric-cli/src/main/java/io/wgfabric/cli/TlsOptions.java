@@ -1,7 +1,7 @@
 package io.wgfabric.cli;
 
-import io.wgfabric.manager.storage.TlsSettings;
-import io.wgfabric.manager.tls.CustomCertificate;
+import io.wgfabric.manager.internal.storage.TlsSettings;
+import io.wgfabric.manager.internal.tls.CustomCertificate;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

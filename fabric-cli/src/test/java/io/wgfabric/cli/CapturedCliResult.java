@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.core.codec.Json;
+import io.wgfabric.protocol.internal.codec.Json;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;

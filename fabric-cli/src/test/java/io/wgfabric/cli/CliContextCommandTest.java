@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.manager.server.ManagerServer;
-import io.wgfabric.manager.server.TestCluster;
+import io.wgfabric.manager.internal.server.ManagerServer;
+import io.wgfabric.manager.internal.server.TestCluster;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;

@@ -4,7 +4,7 @@ import static io.wgfabric.cli.CapturedCliResult.assertExitCode;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.manager.server.ClusterTestBase;
+import io.wgfabric.manager.internal.server.ClusterTestBase;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,15 +4,15 @@ import static io.wgfabric.cli.CapturedCliResult.assertExitCode;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.LocalNodeStatus;
+import io.wgfabric.agent.internal.LocalNodeStatus;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.manager.server.ManagerServer;
-import io.wgfabric.manager.server.TestCluster;
+import io.wgfabric.manager.internal.server.ManagerServer;
+import io.wgfabric.manager.internal.server.TestCluster;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.wgfabric.cli;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.core.wire.BuildVersion;
+import io.wgfabric.protocol.internal.BuildVersion;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.Method;

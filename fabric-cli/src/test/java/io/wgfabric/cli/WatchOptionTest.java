@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.wgfabric.cli.output.WatchOption;
-import io.wgfabric.core.codec.Json;
-import io.wgfabric.manager.server.ClusterTestBase;
+import io.wgfabric.manager.internal.server.ClusterTestBase;
+import io.wgfabric.protocol.internal.codec.Json;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.time.Duration;

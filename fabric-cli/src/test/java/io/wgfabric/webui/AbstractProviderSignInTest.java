@@ -13,7 +13,7 @@ import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import io.wgfabric.cli.RootCommand;
 import io.wgfabric.cli.support.ApiClientOptions;
 import io.wgfabric.manager.client.FabricClient;
-import io.wgfabric.manager.server.ManagerApiClientFactory;
+import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

@@ -1,8 +1,8 @@
 package io.wgfabric.webui;
 
 import com.microsoft.playwright.Page;
-import io.wgfabric.core.codec.Json;
-import io.wgfabric.manager.server.TestCluster;
+import io.wgfabric.manager.internal.server.TestCluster;
+import io.wgfabric.protocol.internal.codec.Json;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;

@@ -12,7 +12,7 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.core.state.InternalCommand;
+import io.wgfabric.core.internal.state.InternalCommand;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -1,15 +1,15 @@
 package io.wgfabric.webui;
 
-import io.wgfabric.agent.LocalNodeStore;
-import io.wgfabric.agent.NodeClientFactory;
-import io.wgfabric.agent.client.ControlPlaneClient;
+import io.wgfabric.agent.internal.LocalNodeStore;
+import io.wgfabric.agent.internal.NodeClientFactory;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.node.TunnelStatus;
-import io.wgfabric.core.presence.NodePresenceTracker;
-import io.wgfabric.core.wire.BuildVersion;
-import io.wgfabric.core.wire.Heartbeat;
-import io.wgfabric.manager.server.TestCluster;
+import io.wgfabric.manager.internal.server.TestCluster;
+import io.wgfabric.protocol.internal.BuildVersion;
+import io.wgfabric.protocol.internal.Timing;
+import io.wgfabric.protocol.internal.client.ControlPlaneClient;
+import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -51,7 +51,7 @@ final class SimulatedNodes implements AutoCloseable {
         this.root = root;
         this.pairReporter = pairReporter;
         var unused = timer.scheduleWithFixedDelay(
-                this::sendHeartbeats, 0, NodePresenceTracker.HEARTBEAT_INTERVAL.toMillis() / 2, TimeUnit.MILLISECONDS);
+                this::sendHeartbeats, 0, Timing.HEARTBEAT_INTERVAL.toMillis() / 2, TimeUnit.MILLISECONDS);
     }
 
     /** Joins a peer and starts sending its heartbeats. */

@@ -2,7 +2,7 @@ package io.wgfabric.webui;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.manager.oidc.ProviderTrustManager;
+import io.wgfabric.manager.internal.oidc.ProviderTrustManager;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

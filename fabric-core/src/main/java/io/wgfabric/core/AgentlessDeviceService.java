@@ -20,25 +20,25 @@ import io.wgfabric.api.node.DeviceTunnelOptions;
 import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.codec.JsonRecordCodec;
-import io.wgfabric.core.crypto.JoinTokenCodec;
-import io.wgfabric.core.crypto.SecretCipher;
-import io.wgfabric.core.manager.ClusterKeyring;
-import io.wgfabric.core.manager.RejectedRequestAuditor;
-import io.wgfabric.core.presence.NodePresenceTracker;
-import io.wgfabric.core.replica.FabricStateReplica;
-import io.wgfabric.core.state.AgentlessDeviceHandler;
-import io.wgfabric.core.state.InternalCommand;
-import io.wgfabric.core.wire.AgentlessDeviceMessages.AddDeviceRequest;
-import io.wgfabric.core.wire.AgentlessDeviceMessages.DeviceConfig;
-import io.wgfabric.core.wire.AgentlessDeviceMessages.DeviceImportPreview;
-import io.wgfabric.core.wire.AgentlessDeviceMessages.DeviceImportRequest;
-import io.wgfabric.core.wire.AgentlessDeviceMessages.DeviceJoinRequest;
-import io.wgfabric.core.wire.AgentlessDeviceMessages.DeviceKey;
-import io.wgfabric.core.wire.AgentlessDeviceMessages.GatewayKeys;
-import io.wgfabric.core.wire.AgentlessDeviceMessages.GatewayList;
-import io.wgfabric.core.wire.AgentlessDeviceMessages.ImportedPeer;
-import io.wgfabric.core.wire.AgentlessDeviceMessages.SetGatewaysRequest;
+import io.wgfabric.core.internal.manager.ClusterKeyring;
+import io.wgfabric.core.internal.manager.RejectedRequestAuditor;
+import io.wgfabric.core.internal.presence.NodePresenceTracker;
+import io.wgfabric.core.internal.replica.FabricStateReplica;
+import io.wgfabric.core.internal.state.AgentlessDeviceHandler;
+import io.wgfabric.core.internal.state.InternalCommand;
+import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
+import io.wgfabric.protocol.internal.crypto.JoinTokenCodec;
+import io.wgfabric.protocol.internal.crypto.SecretCipher;
+import io.wgfabric.protocol.internal.wire.AgentlessDeviceMessages.AddDeviceRequest;
+import io.wgfabric.protocol.internal.wire.AgentlessDeviceMessages.DeviceConfig;
+import io.wgfabric.protocol.internal.wire.AgentlessDeviceMessages.DeviceImportPreview;
+import io.wgfabric.protocol.internal.wire.AgentlessDeviceMessages.DeviceImportRequest;
+import io.wgfabric.protocol.internal.wire.AgentlessDeviceMessages.DeviceJoinRequest;
+import io.wgfabric.protocol.internal.wire.AgentlessDeviceMessages.DeviceKey;
+import io.wgfabric.protocol.internal.wire.AgentlessDeviceMessages.GatewayKeys;
+import io.wgfabric.protocol.internal.wire.AgentlessDeviceMessages.GatewayList;
+import io.wgfabric.protocol.internal.wire.AgentlessDeviceMessages.ImportedPeer;
+import io.wgfabric.protocol.internal.wire.AgentlessDeviceMessages.SetGatewaysRequest;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -441,7 +441,7 @@ public final class AgentlessDeviceService {
      * Returns the WireGuard keys that a gateway node needs. These are its private key and the PSKs of the agentless
      * clients. Empty if the node is not a gateway.
      *
-     * @throws io.wgfabric.core.crypto.CryptoException if this manager cannot currently unseal the cluster's secrets
+     * @throws io.wgfabric.protocol.internal.crypto.CryptoException if this manager cannot currently unseal the cluster's secrets
      */
     public Optional<GatewayKeys> keysFor(NodeId gateway) {
         FabricStateView view = fabric.view();

@@ -5,9 +5,9 @@ import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
-import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.netmap.Netmap;
-import io.wgfabric.core.netmap.PinnedNetmapVerifier;
+import io.wgfabric.protocol.internal.crypto.CryptoException;
+import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.PinnedNetmapVerifier;
 import java.time.InstantSource;
 import java.util.Objects;
 

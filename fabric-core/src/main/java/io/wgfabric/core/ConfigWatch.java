@@ -3,7 +3,7 @@ package io.wgfabric.core;
 import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.UnavailableException;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.Netmap;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.concurrent.CompletableFuture;

@@ -14,16 +14,16 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Authorizer;
 import io.wgfabric.api.security.Operator;
-import io.wgfabric.core.crypto.CertificateAuthority;
-import io.wgfabric.core.crypto.OperatorCredential;
-import io.wgfabric.core.crypto.SecretCipher;
-import io.wgfabric.core.log.InMemoryReplicatedLog;
-import io.wgfabric.core.log.ReplicatedLog;
-import io.wgfabric.core.log.ReplicatedLogException;
-import io.wgfabric.core.manager.ClusterKeyring;
-import io.wgfabric.core.manager.NetmapPublisher;
-import io.wgfabric.core.manager.RejectedRequestAuditor;
-import io.wgfabric.core.replica.FabricStateReplica;
+import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
+import io.wgfabric.core.internal.log.ReplicatedLog;
+import io.wgfabric.core.internal.log.ReplicatedLogException;
+import io.wgfabric.core.internal.manager.ClusterKeyring;
+import io.wgfabric.core.internal.manager.NetmapPublisher;
+import io.wgfabric.core.internal.manager.RejectedRequestAuditor;
+import io.wgfabric.core.internal.replica.FabricStateReplica;
+import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
+import io.wgfabric.protocol.internal.crypto.OperatorCredential;
+import io.wgfabric.protocol.internal.crypto.SecretCipher;
 import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.List;
@@ -108,7 +108,7 @@ public final class EmbeddedFabric implements AutoCloseable {
      * @param pools the address pools of a new cluster; ignored if one exists
      * @param sealingKey the 32-byte key that encrypts the cluster's secrets; store it separately from the log
      * @throws io.wgfabric.api.CommandRejectedException if the pools are invalid
-     * @throws io.wgfabric.core.crypto.CryptoException if the sealing key does not match the existing cluster
+     * @throws io.wgfabric.protocol.internal.crypto.CryptoException if the sealing key does not match the existing cluster
      * @throws ReplicatedLogException if no quorum responds within {@link FabricStateReplica#TIMEOUT}
      */
     public static EmbeddedFabric open(ReplicatedLog log, List<Prefix> pools, Bytes sealingKey, InstantSource clock) {

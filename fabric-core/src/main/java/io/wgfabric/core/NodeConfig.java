@@ -1,8 +1,8 @@
 package io.wgfabric.core;
 
-import static io.wgfabric.core.peering.WireGuardConfigSyntax.join;
-import static io.wgfabric.core.peering.WireGuardConfigSyntax.line;
-import static io.wgfabric.core.peering.WireGuardConfigSyntax.peerSettings;
+import static io.wgfabric.protocol.internal.peering.WireGuardConfigSyntax.join;
+import static io.wgfabric.protocol.internal.peering.WireGuardConfigSyntax.line;
+import static io.wgfabric.protocol.internal.peering.WireGuardConfigSyntax.peerSettings;
 
 import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.CommandRejection.Reason;
@@ -14,9 +14,9 @@ import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.InterfaceSlot;
-import io.wgfabric.core.netmap.Netmap;
-import io.wgfabric.core.netmap.Netmap.Member;
-import io.wgfabric.core.peering.StaticPeer;
+import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import io.wgfabric.protocol.internal.peering.StaticPeer;
 import java.util.List;
 import java.util.Objects;
 import java.util.regex.Pattern;

@@ -5,9 +5,9 @@ import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.node.Node;
-import io.wgfabric.core.netmap.HubAndSpokeNetmapFactory;
-import io.wgfabric.core.netmap.Netmap;
-import io.wgfabric.core.netmap.NetmapSigner;
+import io.wgfabric.protocol.internal.netmap.HubAndSpokeNetmapFactory;
+import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.NetmapSigner;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -16,23 +16,22 @@ import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Token;
-import io.wgfabric.core.crypto.CertificateAuthority;
-import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.crypto.JoinToken;
-import io.wgfabric.core.crypto.JoinTokenCodec;
-import io.wgfabric.core.crypto.NodeIdentity;
-import io.wgfabric.core.manager.ClusterKeyring;
-import io.wgfabric.core.manager.NetmapPublisher;
-import io.wgfabric.core.manager.RejectedRequestAuditor;
-import io.wgfabric.core.netmap.SignedNetmap;
-import io.wgfabric.core.presence.NodePresenceTracker;
-import io.wgfabric.core.replica.FabricStateReplica;
-import io.wgfabric.core.state.InternalCommand.JoinNode;
-import io.wgfabric.core.wire.JoinRequest;
-import io.wgfabric.core.wire.JoinResponse;
+import io.wgfabric.core.internal.manager.ClusterKeyring;
+import io.wgfabric.core.internal.manager.NetmapPublisher;
+import io.wgfabric.core.internal.manager.RejectedRequestAuditor;
+import io.wgfabric.core.internal.replica.FabricStateReplica;
+import io.wgfabric.core.internal.state.InternalCommand.JoinNode;
+import io.wgfabric.protocol.internal.Timing;
+import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
+import io.wgfabric.protocol.internal.crypto.CryptoException;
+import io.wgfabric.protocol.internal.crypto.JoinToken;
+import io.wgfabric.protocol.internal.crypto.JoinTokenCodec;
+import io.wgfabric.protocol.internal.crypto.NodeIdentity;
+import io.wgfabric.protocol.internal.netmap.SignedNetmap;
+import io.wgfabric.protocol.internal.wire.JoinRequest;
+import io.wgfabric.protocol.internal.wire.JoinResponse;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.nio.charset.StandardCharsets;
 import java.security.PublicKey;
 import java.time.Duration;
 import java.time.Instant;
@@ -57,9 +56,8 @@ public final class NodeJoinService {
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
-    private static final Duration REPLACEMENT_TIMEOUT = NodePresenceTracker.OFFLINE_AFTER
-            .plus(NodePresenceTracker.IDLE_PROBE_INTERVAL)
-            .plusSeconds(2);
+    private static final Duration REPLACEMENT_TIMEOUT =
+            Timing.OFFLINE_AFTER.plus(Timing.IDLE_PROBE_INTERVAL).plusSeconds(2);
 
     private final FabricStateReplica fabric;
     private final ClusterKeyring keyring;
@@ -115,7 +113,7 @@ public final class NodeJoinService {
         } catch (CryptoException e) {
             return rejectInvalid(e, remoteAddress);
         }
-        RequestId requestId = deriveRequestId(request.request(), tlsKey);
+        RequestId requestId = JoinRequest.deriveRequestId(request.request(), tlsKey);
         NodeId node =
                 DeterministicIdGenerator.node(keyring.cluster(), token.id().text(), requestId);
         JoinNode command = new JoinNode(
@@ -228,16 +226,6 @@ public final class NodeJoinService {
         rejections.record("join", Reason.INVALID, remoteAddress);
         return CompletableFuture.failedFuture(
                 new CommandRejectedException(new CommandRejection(Reason.INVALID, String.valueOf(e.getMessage()))));
-    }
-
-    /**
-     * Derives a join's request ID by hashing the client's request ID and TLS key. This keeps the client's ID out of the
-     * audit log. A retry with another key is a request for a different node.
-     */
-    public static RequestId deriveRequestId(RequestId clientRequestId, PublicKey tlsKey) {
-        Bytes hash =
-                Bytes.sha256(clientRequestId.text().getBytes(StandardCharsets.UTF_8), new byte[1], tlsKey.getEncoded());
-        return new RequestId("join:" + hash.hex());
     }
 
     private JoinResponse buildResponse(FabricStateView view, NodeId id, Revision minRevision, Bytes certificate) {

@@ -7,7 +7,7 @@ import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.UnavailableException;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.replica.FabricStateReplica;
+import io.wgfabric.core.internal.replica.FabricStateReplica;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;

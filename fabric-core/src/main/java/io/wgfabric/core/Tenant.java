@@ -8,8 +8,9 @@ import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.state.InternalCommand;
-import io.wgfabric.core.state.TenantIsolationHandler;
+import io.wgfabric.core.internal.state.InternalCommand;
+import io.wgfabric.core.internal.state.TenantIsolationHandler;
+import io.wgfabric.protocol.internal.access.ClusterServices;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
@@ -36,7 +37,7 @@ public final class Tenant {
         this.fabric = fabric;
         this.requests = requests;
         this.tokens = tokens;
-        tag = TenantIsolationHandler.TAG_PREFIX + name;
+        tag = ClusterServices.TENANT_TAG_PREFIX + name;
     }
 
     /**
@@ -60,8 +61,8 @@ public final class Tenant {
         if (!spec.role().equals(NodeRole.PEER.text())) {
             throw new IllegalArgumentException("a tenant's join token can admit only peers; use the role 'peer'");
         }
-        if (tags.stream().anyMatch(t -> t.startsWith(TenantIsolationHandler.TAG_PREFIX))) {
-            throw new IllegalArgumentException("tags that start with '" + TenantIsolationHandler.TAG_PREFIX
+        if (tags.stream().anyMatch(t -> t.startsWith(ClusterServices.TENANT_TAG_PREFIX))) {
+            throw new IllegalArgumentException("tags that start with '" + ClusterServices.TENANT_TAG_PREFIX
                     + "' are set automatically; remove them from the join token request");
         }
         return requests.execute(() -> fabric.freshView()

@@ -1,6 +1,5 @@
 package io.wgfabric.manager;
 
-import io.wgfabric.agent.underlay.UnderlayAddressFinder;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejectedException;
@@ -13,14 +12,15 @@ import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.codec.Json;
-import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.http.RestResponse;
-import io.wgfabric.manager.rest.RestApiDependencies;
-import io.wgfabric.manager.rest.routing.ProblemDetails;
-import io.wgfabric.manager.storage.HostPort;
+import io.wgfabric.manager.internal.rest.RestApiDependencies;
+import io.wgfabric.manager.internal.rest.routing.ProblemDetails;
+import io.wgfabric.manager.internal.storage.HostPort;
+import io.wgfabric.protocol.internal.codec.Json;
+import io.wgfabric.protocol.internal.crypto.CryptoException;
+import io.wgfabric.protocol.internal.crypto.SecretCipher;
+import io.wgfabric.protocol.internal.system.UnderlayAddressFinder;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

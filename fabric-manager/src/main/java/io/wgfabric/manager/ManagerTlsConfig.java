@@ -1,13 +1,13 @@
 package io.wgfabric.manager;
 
 import io.wgfabric.api.common.ClusterId;
-import io.wgfabric.core.crypto.CertificateAuthority;
-import io.wgfabric.core.crypto.ClusterClientHello;
-import io.wgfabric.core.crypto.KeyPairs;
-import io.wgfabric.core.crypto.ReloadableKeyManager;
-import io.wgfabric.core.crypto.TlsContexts;
-import io.wgfabric.core.crypto.TrustBundle;
-import io.wgfabric.manager.rest.auth.PermissiveClientTrustManager;
+import io.wgfabric.manager.internal.rest.auth.PermissiveClientTrustManager;
+import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
+import io.wgfabric.protocol.internal.crypto.ClusterClientHello;
+import io.wgfabric.protocol.internal.crypto.KeyPairs;
+import io.wgfabric.protocol.internal.crypto.ReloadableKeyManager;
+import io.wgfabric.protocol.internal.crypto.TlsContexts;
+import io.wgfabric.protocol.internal.crypto.TrustBundle;
 import java.net.Socket;
 import java.security.KeyPair;
 import java.security.Principal;

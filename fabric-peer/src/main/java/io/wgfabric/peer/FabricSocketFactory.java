@@ -1,6 +1,6 @@
 package io.wgfabric.peer;
 
-import io.wgfabric.peer.socket.OverlaySockets;
+import io.wgfabric.peer.internal.socket.OverlaySockets;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

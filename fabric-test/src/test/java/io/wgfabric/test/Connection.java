@@ -3,10 +3,10 @@ package io.wgfabric.test;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.wgfabric.api.common.ClusterId;
-import io.wgfabric.core.crypto.CertificateAuthority;
-import io.wgfabric.core.crypto.KeyPairs;
-import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.peer.FabricPeer;
+import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
+import io.wgfabric.protocol.internal.crypto.KeyPairs;
+import io.wgfabric.protocol.internal.crypto.TlsContexts;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.ServerSocket;

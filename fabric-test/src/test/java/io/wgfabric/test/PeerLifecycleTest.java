@@ -9,8 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Command;
 import io.wgfabric.api.CreateTokenRequest;
-import io.wgfabric.core.storage.NodeDataFileName;
 import io.wgfabric.peer.FabricPeer;
+import io.wgfabric.protocol.internal.storage.NodeDataFileName;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.SocketException;

@@ -94,7 +94,7 @@ final class ModuleBoundariesTest {
 
     @Test
     void agentDoesNotDependOnManagerLogic() {
-        assertNoDependency("io.wgfabric.agent..", "io.wgfabric.core.manager..");
+        assertNoDependency("io.wgfabric.agent..", "io.wgfabric.core..");
     }
 
     @Test

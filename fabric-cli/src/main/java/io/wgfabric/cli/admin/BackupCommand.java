@@ -1,8 +1,8 @@
 package io.wgfabric.cli.admin;
 
 import io.wgfabric.cli.support.ApiClientOptions;
-import io.wgfabric.core.backup.Backup;
-import io.wgfabric.core.storage.AtomicFiles;
+import io.wgfabric.core.internal.backup.Backup;
+import io.wgfabric.protocol.internal.storage.AtomicFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;

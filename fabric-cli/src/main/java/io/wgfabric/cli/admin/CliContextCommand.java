@@ -6,7 +6,7 @@ import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.support.CliContextStore;
 import io.wgfabric.cli.support.InputFile;
 import io.wgfabric.cli.support.LazySubcommands;
-import io.wgfabric.manager.storage.OperatorCredentialFile;
+import io.wgfabric.manager.internal.storage.OperatorCredentialFile;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;

@@ -4,10 +4,10 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.LazySubcommands;
-import io.wgfabric.core.wire.ApiResponses.SetTimeResponse;
-import io.wgfabric.core.wire.ClusterTimeInfo;
-import io.wgfabric.core.wire.StatusResponse;
 import io.wgfabric.manager.client.ManagerResponse;
+import io.wgfabric.protocol.internal.wire.ApiResponses.SetTimeResponse;
+import io.wgfabric.protocol.internal.wire.ClusterTimeInfo;
+import io.wgfabric.protocol.internal.wire.StatusResponse;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 

@@ -3,7 +3,7 @@ package io.wgfabric.cli.admin;
 import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.ApiClientOptions;
 import io.wgfabric.cli.support.PassphraseOptions;
-import io.wgfabric.manager.server.ManagerServer;
+import io.wgfabric.manager.internal.server.ManagerServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;

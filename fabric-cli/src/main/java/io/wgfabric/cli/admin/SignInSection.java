@@ -2,10 +2,10 @@ package io.wgfabric.cli.admin;
 
 import io.wgfabric.cli.output.YamlCodec;
 import io.wgfabric.cli.support.InputFile;
-import io.wgfabric.core.codec.Json;
-import io.wgfabric.core.wire.ApiRequests.IdentityProviderSettings;
 import io.wgfabric.manager.client.FabricClient;
-import io.wgfabric.manager.oidc.ProviderTrustManager;
+import io.wgfabric.manager.internal.oidc.ProviderTrustManager;
+import io.wgfabric.protocol.internal.codec.Json;
+import io.wgfabric.protocol.internal.wire.ApiRequests.IdentityProviderSettings;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

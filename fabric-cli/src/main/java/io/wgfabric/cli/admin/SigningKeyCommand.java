@@ -7,7 +7,7 @@ import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.LazySubcommands;
-import io.wgfabric.core.wire.SigningKeyInfo;
+import io.wgfabric.protocol.internal.wire.SigningKeyInfo;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Iterator;

@@ -1,29 +1,29 @@
 package io.wgfabric.cli.cds;
 
-import io.wgfabric.agent.Agent;
-import io.wgfabric.agent.JoinClient;
-import io.wgfabric.agent.LocalNodeStore;
-import io.wgfabric.agent.backend.WireGuardBackendFactory;
-import io.wgfabric.agent.firewall.ForwardingConfigurator;
-import io.wgfabric.agent.firewall.HostInterfaces;
-import io.wgfabric.agent.firewall.PacketFilterConfigFactory;
-import io.wgfabric.agent.firewall.PacketFilterRenderer;
-import io.wgfabric.agent.nat.StunMessage;
-import io.wgfabric.agent.system.NetworkConfigException;
-import io.wgfabric.agent.udp.UdpEventLoop;
-import io.wgfabric.agent.udp.UdpSocket;
-import io.wgfabric.agent.wireguard.ObservedInterfaceState;
-import io.wgfabric.agent.wireguard.ObservedWireGuardState;
-import io.wgfabric.agent.wireguard.RouteConfig;
-import io.wgfabric.agent.wireguard.WireGuardBackend;
-import io.wgfabric.agent.wireguard.WireGuardChange;
+import io.wgfabric.agent.internal.Agent;
+import io.wgfabric.agent.internal.JoinClient;
+import io.wgfabric.agent.internal.LocalNodeStore;
+import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
+import io.wgfabric.agent.internal.firewall.ForwardingConfigurator;
+import io.wgfabric.agent.internal.firewall.HostInterfaces;
+import io.wgfabric.agent.internal.firewall.PacketFilterConfigFactory;
+import io.wgfabric.agent.internal.firewall.PacketFilterRenderer;
+import io.wgfabric.agent.internal.wireguard.ObservedInterfaceState;
+import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
+import io.wgfabric.agent.internal.wireguard.RouteConfig;
+import io.wgfabric.agent.internal.wireguard.WireGuardBackend;
+import io.wgfabric.agent.internal.wireguard.WireGuardChange;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.cli.FabricMain;
-import io.wgfabric.core.netmap.Netmap;
-import io.wgfabric.core.netmap.NetmapVerifier;
+import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.NetmapVerifier;
+import io.wgfabric.protocol.internal.relay.StunMessage;
+import io.wgfabric.protocol.internal.system.NetworkConfigException;
+import io.wgfabric.protocol.internal.udp.UdpEventLoop;
+import io.wgfabric.protocol.internal.udp.UdpSocket;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -49,13 +49,13 @@ import java.util.concurrent.TimeUnit;
 final class AgentCdsTrainingRun {
     /** The packages to preload for the class data sharing archive. The fake WireGuard backend does not use them. */
     private static final List<String> TUNNEL_PACKAGES = List.of(
-            "io/wgfabric/agent/backend",
-            "io/wgfabric/agent/firewall",
-            "io/wgfabric/agent/paths",
-            "io/wgfabric/agent/relay",
-            "io/wgfabric/agent/routing",
-            "io/wgfabric/agent/system",
-            "io/wgfabric/agent/wireguard");
+            "io/wgfabric/agent/internal/backend",
+            "io/wgfabric/agent/internal/firewall",
+            "io/wgfabric/agent/internal/paths",
+            "io/wgfabric/agent/internal/relay",
+            "io/wgfabric/agent/internal/routing",
+            "io/wgfabric/agent/internal/system",
+            "io/wgfabric/agent/internal/wireguard");
 
     /** The environment variable that holds the join token. The token must allow two uses. */
     static final String TOKEN_VARIABLE = "FABRIC_TOKEN";

@@ -3,13 +3,13 @@ package io.wgfabric.cli.cds;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.cli.FabricMain;
 import io.wgfabric.cli.RootCommand;
-import io.wgfabric.core.codec.Json;
 import io.wgfabric.javalin.http.RestServer;
-import io.wgfabric.manager.server.InProcessAgentLauncher;
-import io.wgfabric.manager.server.ManagerDependencies;
-import io.wgfabric.manager.server.ManagerServer;
-import io.wgfabric.manager.server.ReplicatedLogFactory;
-import io.wgfabric.manager.storage.ServerSettings;
+import io.wgfabric.manager.internal.server.InProcessAgentLauncher;
+import io.wgfabric.manager.internal.server.ManagerDependencies;
+import io.wgfabric.manager.internal.server.ManagerServer;
+import io.wgfabric.manager.internal.server.ReplicatedLogFactory;
+import io.wgfabric.manager.internal.storage.ServerSettings;
+import io.wgfabric.protocol.internal.codec.Json;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -33,6 +33,7 @@ import picocli.CommandLine;
 public final class CdsTrainingRun {
     private static final List<String> MODULES = List.of(
             "fabric-api",
+            "fabric-protocol",
             "fabric-core",
             "fabric-jgroups",
             "fabric-agent",

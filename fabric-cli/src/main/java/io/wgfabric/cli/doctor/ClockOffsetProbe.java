@@ -1,9 +1,9 @@
 package io.wgfabric.cli.doctor;
 
-import io.wgfabric.agent.client.ManagerHttpClient;
-import io.wgfabric.agent.client.ProxySettings;
-import io.wgfabric.core.crypto.ClusterTrustManager;
-import io.wgfabric.core.crypto.TlsContexts;
+import io.wgfabric.protocol.internal.client.ManagerHttpClient;
+import io.wgfabric.protocol.internal.client.ProxySettings;
+import io.wgfabric.protocol.internal.crypto.ClusterTrustManager;
+import io.wgfabric.protocol.internal.crypto.TlsContexts;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;

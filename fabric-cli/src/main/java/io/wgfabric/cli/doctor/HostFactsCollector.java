@@ -1,10 +1,10 @@
 package io.wgfabric.cli.doctor;
 
-import io.wgfabric.agent.system.UdpPortAvailabilityChecker;
-import io.wgfabric.agent.underlay.UnderlayAddressFinder;
 import io.wgfabric.cli.doctor.HostPrerequisiteChecks.FileMode;
 import io.wgfabric.cli.doctor.NodeHealthChecks.MtuProbeResult;
 import io.wgfabric.cli.doctor.NodeHealthChecks.UnderlayPath;
+import io.wgfabric.protocol.internal.system.UdpPortAvailabilityChecker;
+import io.wgfabric.protocol.internal.system.UnderlayAddressFinder;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

@@ -4,7 +4,7 @@ import static io.wgfabric.cli.doctor.DiagnosticResult.failed;
 import static io.wgfabric.cli.doctor.DiagnosticResult.ok;
 import static io.wgfabric.cli.doctor.DiagnosticResult.warning;
 
-import io.wgfabric.agent.backend.WireGuardBackendFactory;
+import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
 import java.util.ArrayList;

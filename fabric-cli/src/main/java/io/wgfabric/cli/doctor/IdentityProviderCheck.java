@@ -1,10 +1,10 @@
 package io.wgfabric.cli.doctor;
 
-import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.cli.doctor.ManagerHealthChecks.ManagerReport;
-import io.wgfabric.core.wire.SignInMessages.IdentityProviderHealth;
 import io.wgfabric.manager.client.FabricClient;
 import io.wgfabric.manager.client.FabricClientException;
+import io.wgfabric.protocol.internal.client.ControlPlaneClient;
+import io.wgfabric.protocol.internal.wire.SignInMessages.IdentityProviderHealth;
 import java.util.List;
 import java.util.stream.Stream;
 

@@ -5,12 +5,12 @@ import static io.wgfabric.cli.doctor.DiagnosticResult.ok;
 import static io.wgfabric.cli.doctor.DiagnosticResult.warning;
 import static io.wgfabric.cli.output.CountFormat.pluralize;
 
-import io.wgfabric.core.presence.ClusterClock;
-import io.wgfabric.core.wire.ApiProblemType;
-import io.wgfabric.core.wire.ClusterTimeInfo;
-import io.wgfabric.core.wire.NodeInfo;
-import io.wgfabric.core.wire.StatusResponse;
+import io.wgfabric.core.internal.presence.ClusterClock;
 import io.wgfabric.manager.client.FabricClientException;
+import io.wgfabric.protocol.internal.wire.ApiProblemType;
+import io.wgfabric.protocol.internal.wire.ClusterTimeInfo;
+import io.wgfabric.protocol.internal.wire.NodeInfo;
+import io.wgfabric.protocol.internal.wire.StatusResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,12 +1,12 @@
 package io.wgfabric.cli.doctor;
 
-import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.cli.doctor.ManagerHealthChecks.ManagerReport;
-import io.wgfabric.core.crypto.ClusterTrustManager;
-import io.wgfabric.core.wire.StatusResponse;
 import io.wgfabric.manager.client.FabricClient;
 import io.wgfabric.manager.client.FabricClientException;
+import io.wgfabric.protocol.internal.client.ControlPlaneClient;
+import io.wgfabric.protocol.internal.crypto.ClusterTrustManager;
+import io.wgfabric.protocol.internal.wire.StatusResponse;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;

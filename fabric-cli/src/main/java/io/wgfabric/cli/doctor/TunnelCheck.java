@@ -1,9 +1,9 @@
 package io.wgfabric.cli.doctor;
 
-import io.wgfabric.agent.paths.PingProber;
+import io.wgfabric.agent.internal.paths.PingProber;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.core.netmap.Netmap.Member;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;

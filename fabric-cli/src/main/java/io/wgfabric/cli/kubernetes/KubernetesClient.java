@@ -1,7 +1,7 @@
 package io.wgfabric.cli.kubernetes;
 
-import io.wgfabric.core.codec.Json;
-import io.wgfabric.manager.storage.HostPort;
+import io.wgfabric.manager.internal.storage.HostPort;
+import io.wgfabric.protocol.internal.codec.Json;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;

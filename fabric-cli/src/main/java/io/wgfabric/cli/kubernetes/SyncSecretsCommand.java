@@ -6,7 +6,7 @@ import io.wgfabric.cli.output.ErrorMessageFormatter;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.support.ApiClientOptions;
 import io.wgfabric.manager.client.FabricClient;
-import io.wgfabric.manager.server.ManagerApiClientFactory;
+import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;

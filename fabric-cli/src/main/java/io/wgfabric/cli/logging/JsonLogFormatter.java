@@ -2,7 +2,7 @@ package io.wgfabric.cli.logging;
 
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.cli.output.ErrorMessageFormatter;
-import io.wgfabric.core.codec.Json;
+import io.wgfabric.protocol.internal.codec.Json;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.time.temporal.ChronoUnit;

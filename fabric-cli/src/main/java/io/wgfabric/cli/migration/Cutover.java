@@ -1,9 +1,9 @@
 package io.wgfabric.cli.migration;
 
-import io.wgfabric.agent.system.NetworkConfigException;
-import io.wgfabric.agent.underlay.ImportedServerDetector;
+import io.wgfabric.agent.internal.underlay.ImportedServerDetector;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.protocol.internal.system.NetworkConfigException;
 import java.io.BufferedWriter;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,8 +1,8 @@
 package io.wgfabric.cli.migration;
 
-import io.wgfabric.agent.backend.WireGuardBackendFactory;
-import io.wgfabric.agent.firewall.HostInterfaces;
-import io.wgfabric.agent.system.ProcessRunner;
+import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
+import io.wgfabric.agent.internal.firewall.HostInterfaces;
+import io.wgfabric.agent.internal.system.ProcessRunner;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;

@@ -1,18 +1,18 @@
 package io.wgfabric.cli.migration;
 
-import io.wgfabric.agent.LocalNodeStatus;
-import io.wgfabric.agent.LocalNodeStore;
-import io.wgfabric.agent.NodeClientFactory;
-import io.wgfabric.agent.backend.WireGuardBackendFactory;
+import io.wgfabric.agent.internal.LocalNodeStatus;
+import io.wgfabric.agent.internal.LocalNodeStore;
+import io.wgfabric.agent.internal.NodeClientFactory;
+import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.GatewaySettings;
-import io.wgfabric.core.netmap.Netmap;
-import io.wgfabric.core.storage.IdentityStore;
-import io.wgfabric.core.storage.NodeDataFileName;
-import io.wgfabric.core.wire.ApiRequests;
-import io.wgfabric.manager.storage.DataDirectory;
+import io.wgfabric.manager.internal.storage.DataDirectory;
+import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.storage.IdentityStore;
+import io.wgfabric.protocol.internal.storage.NodeDataFileName;
+import io.wgfabric.protocol.internal.wire.ApiRequests;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

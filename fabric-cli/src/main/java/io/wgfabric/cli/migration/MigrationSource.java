@@ -7,7 +7,7 @@ import io.wgfabric.api.net.PoolUsage;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.DeviceTunnelOptions;
-import io.wgfabric.core.wire.NodeInfo;
+import io.wgfabric.protocol.internal.wire.NodeInfo;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package io.wgfabric.cli.output;
 
-import io.wgfabric.core.codec.Json;
 import io.wgfabric.manager.client.ManagerResponse;
+import io.wgfabric.protocol.internal.codec.Json;
 import java.io.PrintWriter;
 import java.util.Iterator;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.wgfabric.cli.output;
 
-import io.wgfabric.core.codec.Json;
 import io.wgfabric.manager.client.FabricClientException;
 import io.wgfabric.manager.client.ManagerResponse;
+import io.wgfabric.protocol.internal.codec.Json;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.List;

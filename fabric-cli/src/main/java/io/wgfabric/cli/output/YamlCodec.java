@@ -1,6 +1,6 @@
 package io.wgfabric.cli.output;
 
-import io.wgfabric.core.codec.Json;
+import io.wgfabric.protocol.internal.codec.Json;
 import java.util.Map;
 import java.util.regex.Pattern;
 import tools.jackson.core.JacksonException;

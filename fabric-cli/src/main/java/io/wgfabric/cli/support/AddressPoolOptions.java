@@ -1,6 +1,6 @@
 package io.wgfabric.cli.support;
 
-import io.wgfabric.agent.underlay.LocalSubnets;
+import io.wgfabric.agent.internal.underlay.LocalSubnets;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import java.security.SecureRandom;

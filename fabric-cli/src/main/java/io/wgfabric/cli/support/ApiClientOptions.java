@@ -1,8 +1,8 @@
 package io.wgfabric.cli.support;
 
-import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.manager.client.FabricClient;
-import io.wgfabric.manager.server.ManagerApiClientFactory;
+import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
+import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;

@@ -1,8 +1,8 @@
 package io.wgfabric.cli.support;
 
-import io.wgfabric.core.codec.Json;
-import io.wgfabric.core.storage.AtomicFiles;
-import io.wgfabric.manager.storage.OperatorCredentialFile;
+import io.wgfabric.manager.internal.storage.OperatorCredentialFile;
+import io.wgfabric.protocol.internal.codec.Json;
+import io.wgfabric.protocol.internal.storage.AtomicFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

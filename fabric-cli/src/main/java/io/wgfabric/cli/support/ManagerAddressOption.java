@@ -1,7 +1,7 @@
 package io.wgfabric.cli.support;
 
-import io.wgfabric.manager.storage.HostPort;
-import io.wgfabric.manager.storage.ServerSettings;
+import io.wgfabric.manager.internal.storage.HostPort;
+import io.wgfabric.manager.internal.storage.ServerSettings;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;

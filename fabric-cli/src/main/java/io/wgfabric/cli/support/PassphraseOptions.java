@@ -1,7 +1,7 @@
 package io.wgfabric.cli.support;
 
-import io.wgfabric.core.crypto.PassphraseCipher;
-import io.wgfabric.manager.storage.PassphraseProvider;
+import io.wgfabric.core.internal.crypto.PassphraseCipher;
+import io.wgfabric.manager.internal.storage.PassphraseProvider;
 import java.io.Console;
 import java.io.IOException;
 import java.io.InputStream;

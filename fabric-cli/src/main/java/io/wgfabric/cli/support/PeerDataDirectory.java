@@ -1,6 +1,6 @@
 package io.wgfabric.cli.support;
 
-import io.wgfabric.core.storage.NodeDataFileName;
+import io.wgfabric.protocol.internal.storage.NodeDataFileName;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

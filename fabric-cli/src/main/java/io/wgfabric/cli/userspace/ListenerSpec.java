@@ -1,8 +1,8 @@
 package io.wgfabric.cli.userspace;
 
-import io.wgfabric.manager.storage.HostPort;
-import io.wgfabric.peer.proxy.ProxyServer;
-import io.wgfabric.peer.proxy.SocketProvider;
+import io.wgfabric.manager.internal.storage.HostPort;
+import io.wgfabric.peer.internal.proxy.ProxyServer;
+import io.wgfabric.peer.internal.proxy.SocketProvider;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Objects;

@@ -1,12 +1,12 @@
 package io.wgfabric.cli.userspace;
 
-import io.wgfabric.agent.LocalNodeStatus;
-import io.wgfabric.agent.LocalNodeStore;
+import io.wgfabric.agent.internal.LocalNodeStatus;
+import io.wgfabric.agent.internal.LocalNodeStore;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.cli.userspace.NodeStatusServer.Operation;
-import io.wgfabric.core.storage.DirectoryLock;
-import io.wgfabric.core.storage.NodeDataFileName;
-import io.wgfabric.peer.node.UserspaceNode;
+import io.wgfabric.peer.internal.node.UserspaceNode;
+import io.wgfabric.protocol.internal.storage.DirectoryLock;
+import io.wgfabric.protocol.internal.storage.NodeDataFileName;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.SocketChannel;

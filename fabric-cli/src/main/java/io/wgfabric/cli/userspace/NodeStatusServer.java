@@ -1,13 +1,13 @@
 package io.wgfabric.cli.userspace;
 
-import io.wgfabric.agent.LocalNodeStatus;
-import io.wgfabric.agent.LocalNodeStore;
-import io.wgfabric.agent.host.TunnelView;
+import io.wgfabric.agent.internal.LocalNodeStatus;
+import io.wgfabric.agent.internal.LocalNodeStore;
+import io.wgfabric.agent.internal.host.TunnelView;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.cli.output.ErrorMessageFormatter;
-import io.wgfabric.core.codec.JsonRecordCodec;
-import io.wgfabric.core.storage.NodeDataFileName;
-import io.wgfabric.peer.node.UserspaceNode;
+import io.wgfabric.peer.internal.node.UserspaceNode;
+import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
+import io.wgfabric.protocol.internal.storage.NodeDataFileName;
 import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
 import java.io.EOFException;

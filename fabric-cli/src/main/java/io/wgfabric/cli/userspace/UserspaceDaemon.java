@@ -1,13 +1,13 @@
 package io.wgfabric.cli.userspace;
 
-import io.wgfabric.agent.Agent;
-import io.wgfabric.agent.LocalNodeStore;
-import io.wgfabric.agent.system.WireGuardPorts;
-import io.wgfabric.core.storage.NodeDataFileName;
-import io.wgfabric.peer.node.UserspaceNode;
-import io.wgfabric.peer.node.UserspaceSettings;
-import io.wgfabric.peer.proxy.OverlaySocketProvider;
-import io.wgfabric.peer.proxy.ProxyServer;
+import io.wgfabric.agent.internal.Agent;
+import io.wgfabric.agent.internal.LocalNodeStore;
+import io.wgfabric.peer.internal.node.UserspaceNode;
+import io.wgfabric.peer.internal.node.UserspaceSettings;
+import io.wgfabric.peer.internal.proxy.OverlaySocketProvider;
+import io.wgfabric.peer.internal.proxy.ProxyServer;
+import io.wgfabric.protocol.internal.storage.NodeDataFileName;
+import io.wgfabric.protocol.internal.system.WireGuardPorts;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.System.Logger;

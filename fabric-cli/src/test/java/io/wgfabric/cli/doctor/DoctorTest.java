@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.cli.doctor.DiagnosticResult.Severity;
-import io.wgfabric.core.wire.StatusResponse;
 import io.wgfabric.manager.client.FabricClient;
-import io.wgfabric.manager.server.ClusterTestBase;
-import io.wgfabric.manager.server.ManagerServer;
+import io.wgfabric.manager.internal.server.ClusterTestBase;
+import io.wgfabric.manager.internal.server.ManagerServer;
+import io.wgfabric.protocol.internal.wire.StatusResponse;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.backend.WireGuardBackendFactory;
+import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
 import io.wgfabric.cli.doctor.DiagnosticResult.Severity;
 import java.nio.file.Files;
 import java.nio.file.Path;

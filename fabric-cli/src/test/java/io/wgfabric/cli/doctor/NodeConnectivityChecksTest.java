@@ -2,13 +2,13 @@ package io.wgfabric.cli.doctor;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.agent.relay.RelayStatus;
+import io.wgfabric.agent.internal.relay.RelayStatus;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.cli.ApiResponseFixtures;
-import io.wgfabric.core.wire.ApiResponses.PairInfo;
-import io.wgfabric.core.wire.NodeInfo;
-import io.wgfabric.core.wire.ProbeMessages.ProbeResponse;
+import io.wgfabric.protocol.internal.wire.ApiResponses.PairInfo;
+import io.wgfabric.protocol.internal.wire.NodeInfo;
+import io.wgfabric.protocol.internal.wire.ProbeMessages.ProbeResponse;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;

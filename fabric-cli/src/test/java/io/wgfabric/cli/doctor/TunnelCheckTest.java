@@ -12,7 +12,7 @@ import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.cli.doctor.DiagnosticResult.Severity;
-import io.wgfabric.core.netmap.Netmap.Member;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;

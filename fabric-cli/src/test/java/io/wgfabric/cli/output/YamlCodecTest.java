@@ -2,7 +2,7 @@ package io.wgfabric.cli.output;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.core.codec.Json;
+import io.wgfabric.protocol.internal.codec.Json;
 import org.junit.jupiter.api.Test;
 
 class YamlCodecTest {

@@ -1,10 +1,10 @@
 package io.wgfabric.manager.client;
 
 import io.wgfabric.api.common.OperatorId;
-import io.wgfabric.core.codec.Json;
-import io.wgfabric.core.crypto.OperatorCredential;
-import io.wgfabric.core.wire.CreateOperatorResponse;
-import io.wgfabric.manager.storage.OperatorCredentialFile;
+import io.wgfabric.manager.internal.storage.OperatorCredentialFile;
+import io.wgfabric.protocol.internal.codec.Json;
+import io.wgfabric.protocol.internal.crypto.OperatorCredential;
+import io.wgfabric.protocol.internal.wire.CreateOperatorResponse;
 
 /**
  * A newly created API credential.

@@ -1,8 +1,8 @@
 package io.wgfabric.manager.client;
 
-import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.CommandRejection;
-import io.wgfabric.core.wire.ApiProblemType;
+import io.wgfabric.protocol.internal.client.ControlPlaneException;
+import io.wgfabric.protocol.internal.wire.ApiProblemType;
 import tools.jackson.core.JacksonException;
 
 /** Thrown when a manager rejects a request or no manager completes it. The message is a single line for a user. */

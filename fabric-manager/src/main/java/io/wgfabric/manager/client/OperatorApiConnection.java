@@ -1,8 +1,8 @@
 package io.wgfabric.manager.client;
 
-import io.wgfabric.agent.client.ControlPlaneClient;
-import io.wgfabric.manager.server.ManagerApiClientFactory;
-import io.wgfabric.manager.storage.OperatorCredentialFile;
+import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
+import io.wgfabric.manager.internal.storage.OperatorCredentialFile;
+import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.wgfabric.manager.http;
 
-import io.wgfabric.agent.relay.RelayFrame;
+import io.wgfabric.protocol.internal.relay.RelayFrame;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;

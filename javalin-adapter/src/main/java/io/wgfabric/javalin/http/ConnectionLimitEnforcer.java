@@ -1,10 +1,10 @@
 package io.wgfabric.javalin.http;
 
-import io.wgfabric.core.ratelimit.ClientIpNormalizer;
-import io.wgfabric.core.ratelimit.PerIpQuota;
 import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.http.RestRequest;
-import io.wgfabric.manager.rest.watch.FairConnectionLimiter;
+import io.wgfabric.manager.internal.rest.watch.FairConnectionLimiter;
+import io.wgfabric.protocol.internal.ratelimit.ClientIpNormalizer;
+import io.wgfabric.protocol.internal.ratelimit.PerIpQuota;
 import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package io.wgfabric.javalin.http;
 
-import io.wgfabric.core.ratelimit.PerIpQuota;
-import io.wgfabric.manager.rest.RestService;
+import io.wgfabric.manager.internal.rest.RestService;
+import io.wgfabric.protocol.internal.ratelimit.PerIpQuota;
 import java.time.Duration;
 
 /**

@@ -4,7 +4,7 @@ import io.javalin.config.JavalinState;
 import io.javalin.plugin.Plugin;
 import io.wgfabric.manager.EmbeddedManager;
 import io.wgfabric.manager.http.RequestHandler;
-import io.wgfabric.manager.rest.routing.ProblemDetails;
+import io.wgfabric.manager.internal.rest.routing.ProblemDetails;
 import org.eclipse.jetty.server.handler.QoSHandler;
 
 /**

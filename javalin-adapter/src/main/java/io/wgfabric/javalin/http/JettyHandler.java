@@ -1,10 +1,10 @@
 package io.wgfabric.javalin.http;
 
-import io.wgfabric.core.ratelimit.PerIpQuota;
 import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.http.RestResponse;
-import io.wgfabric.manager.rest.routing.ProblemDetails;
+import io.wgfabric.manager.internal.rest.routing.ProblemDetails;
+import io.wgfabric.protocol.internal.ratelimit.PerIpQuota;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;

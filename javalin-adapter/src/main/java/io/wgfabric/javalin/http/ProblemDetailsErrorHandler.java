@@ -1,7 +1,7 @@
 package io.wgfabric.javalin.http;
 
-import io.wgfabric.manager.rest.RestService;
-import io.wgfabric.manager.rest.routing.ProblemDetails;
+import io.wgfabric.manager.internal.rest.RestService;
+import io.wgfabric.manager.internal.rest.routing.ProblemDetails;
 import java.io.IOException;
 import java.util.concurrent.TimeoutException;
 import org.eclipse.jetty.server.Request;

@@ -1,14 +1,14 @@
 package io.wgfabric.javalin.http;
 
 import io.javalin.Javalin;
-import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.http.RestResponse;
-import io.wgfabric.manager.rest.RestService;
-import io.wgfabric.manager.server.ManagerHttpServer;
-import io.wgfabric.manager.server.PortChecker;
-import io.wgfabric.manager.storage.ServerSettings;
+import io.wgfabric.manager.internal.rest.RestService;
+import io.wgfabric.manager.internal.server.ManagerHttpServer;
+import io.wgfabric.manager.internal.server.PortChecker;
+import io.wgfabric.manager.internal.storage.ServerSettings;
+import io.wgfabric.protocol.internal.crypto.TlsContexts;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.LinkedHashMap;

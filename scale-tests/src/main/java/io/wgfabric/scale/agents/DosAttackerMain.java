@@ -1,10 +1,10 @@
 package io.wgfabric.scale.agents;
 
-import io.wgfabric.agent.client.ControlPlaneClient;
-import io.wgfabric.agent.client.ControlPlaneException;
-import io.wgfabric.agent.system.NativeCryptoInstaller;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.manager.server.ManagerApiClientFactory;
+import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
+import io.wgfabric.protocol.internal.client.ControlPlaneClient;
+import io.wgfabric.protocol.internal.client.ControlPlaneException;
+import io.wgfabric.protocol.internal.crypto.NativeCryptoInstaller;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

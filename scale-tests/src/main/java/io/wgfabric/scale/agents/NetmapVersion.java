@@ -1,10 +1,10 @@
 package io.wgfabric.scale.agents;
 
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.core.codec.Json;
-import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.netmap.SignedNetmap;
-import io.wgfabric.core.netmap.SignedNetmapDelta;
+import io.wgfabric.protocol.internal.codec.Json;
+import io.wgfabric.protocol.internal.crypto.CryptoException;
+import io.wgfabric.protocol.internal.netmap.SignedNetmap;
+import io.wgfabric.protocol.internal.netmap.SignedNetmapDelta;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 

@@ -1,13 +1,13 @@
 package io.wgfabric.scale.agents;
 
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.core.codec.Json;
-import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.netmap.MissedNetmapDeltaException;
-import io.wgfabric.core.netmap.SignedNetmap;
-import io.wgfabric.core.netmap.VerifiedNetmap;
-import io.wgfabric.core.presence.NodePresenceTracker;
-import io.wgfabric.core.wire.Heartbeat;
+import io.wgfabric.protocol.internal.Timing;
+import io.wgfabric.protocol.internal.codec.Json;
+import io.wgfabric.protocol.internal.crypto.CryptoException;
+import io.wgfabric.protocol.internal.netmap.MissedNetmapDeltaException;
+import io.wgfabric.protocol.internal.netmap.SignedNetmap;
+import io.wgfabric.protocol.internal.netmap.VerifiedNetmap;
+import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -104,7 +104,7 @@ final class SimulatedAgent {
     void start(Runnable onFirstMessage) {
         firstMessageCallback = onFirstMessage;
         connect();
-        long period = NodePresenceTracker.HEARTBEAT_INTERVAL.toMillis();
+        long period = Timing.HEARTBEAT_INTERVAL.toMillis();
         long offset = ThreadLocalRandom.current().nextLong(period);
         tasks.add(scheduler.scheduleWithFixedDelay(this::sendHeartbeat, offset, period, TimeUnit.MILLISECONDS));
         tasks.add(scheduler.scheduleWithFixedDelay(

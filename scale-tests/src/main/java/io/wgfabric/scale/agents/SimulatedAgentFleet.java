@@ -1,9 +1,9 @@
 package io.wgfabric.scale.agents;
 
-import io.wgfabric.agent.client.ControlPlaneClient;
-import io.wgfabric.agent.client.ControlPlaneException;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.core.codec.Json;
+import io.wgfabric.protocol.internal.client.ControlPlaneClient;
+import io.wgfabric.protocol.internal.client.ControlPlaneException;
+import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.scale.report.LatencySeries;
 import io.wgfabric.scale.report.LoadTestReport;
 import io.wgfabric.scale.report.NodeTimelineEvent;

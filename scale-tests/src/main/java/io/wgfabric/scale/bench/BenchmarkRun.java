@@ -1,6 +1,6 @@
 package io.wgfabric.scale.bench;
 
-import io.wgfabric.core.codec.Json;
+import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.scale.report.HtmlTablePage;
 import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.machine.TestFileUtils;

@@ -2,11 +2,11 @@ package io.wgfabric.scale.bench;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.wgfabric.core.codec.Json;
-import io.wgfabric.core.crypto.JoinToken;
-import io.wgfabric.core.crypto.PinnedTrustManager;
-import io.wgfabric.core.crypto.TlsContexts;
-import io.wgfabric.core.wire.JoinRequest;
+import io.wgfabric.protocol.internal.codec.Json;
+import io.wgfabric.protocol.internal.crypto.JoinToken;
+import io.wgfabric.protocol.internal.crypto.PinnedTrustManager;
+import io.wgfabric.protocol.internal.crypto.TlsContexts;
+import io.wgfabric.protocol.internal.wire.JoinRequest;
 import io.wgfabric.scale.bench.member.BenchmarkMemberConfig;
 import io.wgfabric.scale.bench.member.BenchmarkRpcClient;
 import io.wgfabric.scale.bench.member.BenchmarkRpcServer;

@@ -1,8 +1,8 @@
 package io.wgfabric.scale.bench;
 
 import io.wgfabric.api.net.Address;
-import io.wgfabric.core.codec.Json;
-import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.protocol.internal.codec.Json;
+import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;

@@ -1,9 +1,9 @@
 package io.wgfabric.scale.bench;
 
-import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.protocol.internal.crypto.PrivateKey;
 import io.wgfabric.scale.dataplane.TcpTransferMain;
 import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.cluster.FabricCluster;

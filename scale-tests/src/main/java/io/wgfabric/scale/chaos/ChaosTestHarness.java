@@ -1,8 +1,8 @@
 package io.wgfabric.scale.chaos;
 
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.core.codec.Json;
-import io.wgfabric.manager.server.ReplicatedLogFactory;
+import io.wgfabric.manager.internal.server.ReplicatedLogFactory;
+import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;

@@ -9,8 +9,8 @@ import static java.util.Map.entry;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.core.crypto.Certificates;
-import io.wgfabric.core.crypto.KeyPairs;
+import io.wgfabric.protocol.internal.crypto.Certificates;
+import io.wgfabric.protocol.internal.crypto.KeyPairs;
 import io.wgfabric.scale.chaos.ChaosHistoryRecorder.AdmittedNode;
 import io.wgfabric.scale.chaos.ChaosHistoryRecorder.CreatedToken;
 import io.wgfabric.scale.chaos.RetryingApiClient.ApiRequest;

@@ -1,6 +1,6 @@
 package io.wgfabric.scale.dataplane;
 
-import io.wgfabric.core.codec.Json;
+import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.scale.probe.Probe;
 import io.wgfabric.scale.probe.ProbeSockets;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.wgfabric.scale.dataplane;
 
-import io.wgfabric.core.codec.Json;
+import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.scale.dataplane.UdpProbe.ProbeStats;
 import io.wgfabric.scale.dataplane.UdpProbe.SendCount;
 import io.wgfabric.scale.probe.ProbeClient;

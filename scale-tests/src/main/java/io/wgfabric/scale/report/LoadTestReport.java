@@ -1,6 +1,6 @@
 package io.wgfabric.scale.report;
 
-import io.wgfabric.core.codec.Json;
+import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.scale.report.NumberFormats.DisplayTimeUnit;
 import java.io.IOException;
 import java.io.PrintStream;

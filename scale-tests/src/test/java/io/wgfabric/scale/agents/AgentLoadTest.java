@@ -2,9 +2,9 @@ package io.wgfabric.scale.agents;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.agent.system.NativeCryptoInstaller;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
+import io.wgfabric.protocol.internal.crypto.NativeCryptoInstaller;
 import io.wgfabric.scale.report.LatencySeries;
 import io.wgfabric.scale.report.LoadTestReport;
 import io.wgfabric.scale.report.NodeTimelineEvent;

@@ -3,10 +3,10 @@ package io.wgfabric.scale.agents;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.client.ControlPlaneClient;
-import io.wgfabric.agent.system.NativeCryptoInstaller;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.core.codec.Json;
+import io.wgfabric.protocol.internal.client.ControlPlaneClient;
+import io.wgfabric.protocol.internal.codec.Json;
+import io.wgfabric.protocol.internal.crypto.NativeCryptoInstaller;
 import io.wgfabric.scale.report.LatencySeries;
 import io.wgfabric.scale.report.LoadTestReport;
 import io.wgfabric.simulation.cluster.FabricCluster;

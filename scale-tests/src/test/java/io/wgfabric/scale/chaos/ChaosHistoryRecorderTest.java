@@ -3,7 +3,7 @@ package io.wgfabric.scale.chaos;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.core.codec.Json;
+import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.scale.chaos.ChaosHistoryRecorder.AdmittedNode;
 import io.wgfabric.scale.chaos.ChaosHistoryRecorder.CreatedToken;
 import io.wgfabric.scale.chaos.ChaosWriteOperations.CreateToken;

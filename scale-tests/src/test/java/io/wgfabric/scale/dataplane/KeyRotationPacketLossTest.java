@@ -2,7 +2,7 @@ package io.wgfabric.scale.dataplane;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.manager.storage.ServerSettings;
+import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.scale.dataplane.UdpTrafficDriver.NodePair;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.core.state.FeatureLevels;
-import io.wgfabric.core.wire.BuildVersion;
+import io.wgfabric.protocol.internal.BuildVersion;
+import io.wgfabric.protocol.internal.FeatureLevels;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;

@@ -2,16 +2,16 @@ package io.wgfabric.scale.docs;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.cli.RootCommand;
 import io.wgfabric.javalin.http.RestServer;
-import io.wgfabric.manager.server.InProcessAgentLauncher;
-import io.wgfabric.manager.server.ManagerApiClientFactory;
-import io.wgfabric.manager.server.ManagerDependencies;
-import io.wgfabric.manager.server.ManagerServer;
-import io.wgfabric.manager.server.ReplicatedLogFactory;
-import io.wgfabric.manager.storage.ServerSettings;
+import io.wgfabric.manager.internal.server.InProcessAgentLauncher;
+import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
+import io.wgfabric.manager.internal.server.ManagerDependencies;
+import io.wgfabric.manager.internal.server.ManagerServer;
+import io.wgfabric.manager.internal.server.ReplicatedLogFactory;
+import io.wgfabric.manager.internal.storage.ServerSettings;
+import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.simulation.machine.Await;
 import java.io.IOException;
 import java.io.InputStream;

@@ -2,13 +2,13 @@ package io.wgfabric.scale.docs;
 
 import static java.util.stream.Collectors.joining;
 
-import io.wgfabric.agent.metrics.NodeMetrics;
-import io.wgfabric.agent.metrics.PeerStats;
-import io.wgfabric.agent.metrics.TrafficCounter;
+import io.wgfabric.agent.internal.metrics.NodeMetrics;
+import io.wgfabric.agent.internal.metrics.PeerStats;
+import io.wgfabric.agent.internal.metrics.TrafficCounter;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.node.TunnelStatus;
-import io.wgfabric.manager.metrics.NodeHealthCollector;
+import io.wgfabric.manager.internal.metrics.NodeHealthCollector;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;

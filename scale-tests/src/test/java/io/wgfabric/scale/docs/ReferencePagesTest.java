@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.ClusterLimits;
-import io.wgfabric.core.crypto.CertificateAuthority;
-import io.wgfabric.core.storage.NodeDataFileName;
+import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
+import io.wgfabric.protocol.internal.storage.NodeDataFileName;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

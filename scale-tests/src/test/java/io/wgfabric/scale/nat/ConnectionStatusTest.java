@@ -3,7 +3,7 @@ package io.wgfabric.scale.nat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.core.wire.ProbeMessages;
+import io.wgfabric.protocol.internal.wire.ProbeMessages;
 import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.RestClient;

@@ -3,7 +3,7 @@ package io.wgfabric.scale.presence;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.wgfabric.core.presence.NodePresenceTracker;
+import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
@@ -141,7 +141,7 @@ final class IdleNodeFailureDetectionTest extends NamespaceTestBase {
                 "a probe to be answered", () -> !lastSeen(lostManager, idlePeer).equals(lastSeen));
         lostManager.disconnect();
         Set<String> offline = new TreeSet<>();
-        boolean peerWentOffline = Await.poll(NodePresenceTracker.OFFLINE_AFTER.multipliedBy(2), () -> {
+        boolean peerWentOffline = Await.poll(Timing.OFFLINE_AFTER.multipliedBy(2), () -> {
             offline.addAll(nodesWithStatus(survivors, "offline"::equals));
             return offline.stream().anyMatch(name -> !name.equals(lostManager.name()));
         });

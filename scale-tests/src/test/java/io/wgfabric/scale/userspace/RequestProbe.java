@@ -1,7 +1,7 @@
 package io.wgfabric.scale.userspace;
 
-import io.wgfabric.agent.ExitNodeSelector;
-import io.wgfabric.agent.LocalNodeStore;
+import io.wgfabric.agent.internal.ExitNodeSelector;
+import io.wgfabric.agent.internal.LocalNodeStore;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.probe.Probe;
 import io.wgfabric.scale.probe.ProbeSockets;

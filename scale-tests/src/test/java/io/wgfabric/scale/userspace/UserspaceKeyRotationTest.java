@@ -2,7 +2,7 @@ package io.wgfabric.scale.userspace;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.wgfabric.agent.paths.PathPhase;
+import io.wgfabric.agent.internal.paths.PathPhase;
 import io.wgfabric.simulation.cluster.FabricNode;
 import java.time.Duration;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.wgfabric.scale.userspace;
 
-import io.wgfabric.agent.paths.PathPhase;
+import io.wgfabric.agent.internal.paths.PathPhase;
 import io.wgfabric.scale.dataplane.UdpTrafficDriver.NodePair;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.netns.NamespaceTestHost;

@@ -2,9 +2,9 @@ package io.wgfabric.scale.userspace;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.agent.paths.PathPhase;
+import io.wgfabric.agent.internal.paths.PathPhase;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.core.access.ClusterServices;
+import io.wgfabric.protocol.internal.access.ClusterServices;
 import io.wgfabric.scale.dataplane.KeyRotationDriver;
 import io.wgfabric.scale.dataplane.SocketBufferDrops;
 import io.wgfabric.scale.dataplane.UdpTrafficDriver;

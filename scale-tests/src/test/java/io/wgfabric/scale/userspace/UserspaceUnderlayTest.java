@@ -1,6 +1,6 @@
 package io.wgfabric.scale.userspace;
 
-import io.wgfabric.agent.paths.PathPhase;
+import io.wgfabric.agent.internal.paths.PathPhase;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.dataplane.UdpTrafficDriver.NodePair;

@@ -1,10 +1,10 @@
 package io.wgfabric.simulation.cluster;
 
-import io.wgfabric.agent.client.ControlPlaneClient;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.core.wire.BuildVersion;
-import io.wgfabric.manager.server.ManagerApiClientFactory;
+import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
+import io.wgfabric.protocol.internal.BuildVersion;
+import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.simulation.containers.ContainerNetwork;
 import io.wgfabric.simulation.containers.ContainerPrivilege;
 import io.wgfabric.simulation.machine.Await;

@@ -1,11 +1,11 @@
 package io.wgfabric.simulation.cluster;
 
-import io.wgfabric.agent.LocalNodeStatus;
-import io.wgfabric.agent.LocalNodeStore;
+import io.wgfabric.agent.internal.LocalNodeStatus;
+import io.wgfabric.agent.internal.LocalNodeStore;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.core.codec.Json;
-import io.wgfabric.manager.storage.ServerSettings;
+import io.wgfabric.manager.internal.storage.ServerSettings;
+import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.ContinuousPing;
 import io.wgfabric.simulation.machine.ExternalCommandRunner;

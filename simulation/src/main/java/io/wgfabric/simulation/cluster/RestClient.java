@@ -1,6 +1,6 @@
 package io.wgfabric.simulation.cluster;
 
-import io.wgfabric.core.codec.Json;
+import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.LocalTestHost;
 import io.wgfabric.simulation.machine.TestClusterException;

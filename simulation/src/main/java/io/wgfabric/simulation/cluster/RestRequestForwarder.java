@@ -1,12 +1,12 @@
 package io.wgfabric.simulation.cluster;
 
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.core.codec.Json;
-import io.wgfabric.core.crypto.Certificates;
-import io.wgfabric.core.crypto.ClusterClientHello;
-import io.wgfabric.core.crypto.ClusterTrustManager;
-import io.wgfabric.core.crypto.TlsContexts;
-import io.wgfabric.manager.storage.OperatorCredentialFile;
+import io.wgfabric.manager.internal.storage.OperatorCredentialFile;
+import io.wgfabric.protocol.internal.codec.Json;
+import io.wgfabric.protocol.internal.crypto.Certificates;
+import io.wgfabric.protocol.internal.crypto.ClusterClientHello;
+import io.wgfabric.protocol.internal.crypto.ClusterTrustManager;
+import io.wgfabric.protocol.internal.crypto.TlsContexts;
 import io.wgfabric.simulation.cluster.RestClient.Completion;
 import io.wgfabric.simulation.cluster.RestClient.Request;
 import io.wgfabric.simulation.cluster.RestClient.Response;

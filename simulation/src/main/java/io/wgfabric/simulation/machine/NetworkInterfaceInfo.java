@@ -1,7 +1,7 @@
 package io.wgfabric.simulation.machine;
 
 import io.wgfabric.api.net.Address;
-import io.wgfabric.core.codec.Json;
+import io.wgfabric.protocol.internal.codec.Json;
 import java.util.ArrayList;
 import java.util.List;
 import tools.jackson.databind.JsonNode;

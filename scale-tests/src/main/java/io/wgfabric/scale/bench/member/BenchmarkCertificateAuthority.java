@@ -1,6 +1,6 @@
 package io.wgfabric.scale.bench.member;
 
-import io.wgfabric.core.crypto.KeyPairs;
+import io.wgfabric.protocol.internal.crypto.KeyPairs;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

@@ -1,11 +1,11 @@
 package io.wgfabric.scale.bench.member;
 
-import io.wgfabric.core.log.RaftMemberStatus;
-import io.wgfabric.core.log.ReplicatedLog;
-import io.wgfabric.core.log.ReplicatedStateMachine;
-import io.wgfabric.jgroups.JGroupsReplicatedLog;
-import io.wgfabric.jgroups.StoppedRaftLog;
-import io.wgfabric.jgroups.transport.TcpNetwork;
+import io.wgfabric.core.internal.log.RaftMemberStatus;
+import io.wgfabric.core.internal.log.ReplicatedLog;
+import io.wgfabric.core.internal.log.ReplicatedStateMachine;
+import io.wgfabric.jgroups.internal.JGroupsReplicatedLog;
+import io.wgfabric.jgroups.internal.StoppedRaftLog;
+import io.wgfabric.jgroups.internal.transport.TcpNetwork;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;

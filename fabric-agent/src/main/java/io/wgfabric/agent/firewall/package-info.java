@@ -1,5 +1,0 @@
-/** The nftables rules of a node: the packet filter, forwarding, and coexistence with other firewalls. */
-@NullMarked
-package io.wgfabric.agent.firewall;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The agent's interface to the network stack that carries the overlay. */
-@NullMarked
-package io.wgfabric.agent.host;
-
-import org.jspecify.annotations.NullMarked;

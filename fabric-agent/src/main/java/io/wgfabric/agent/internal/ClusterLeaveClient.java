@@ -1,0 +1,105 @@
+package io.wgfabric.agent.internal;
+
+import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
+import io.wgfabric.agent.internal.dns.DnsConfigurator;
+import io.wgfabric.agent.internal.firewall.FirewallAllowRules;
+import io.wgfabric.agent.internal.firewall.ForwardingConfigurator;
+import io.wgfabric.agent.internal.firewall.HostInterfaces;
+import io.wgfabric.agent.internal.firewall.NftablesFirewall;
+import io.wgfabric.agent.internal.firewall.OverlayTrafficLeakGuard;
+import io.wgfabric.agent.internal.firewall.PacketFilter;
+import io.wgfabric.agent.internal.firewall.PortSharingRules;
+import io.wgfabric.agent.internal.wireguard.RouteConfig;
+import io.wgfabric.agent.internal.wireguard.WireGuardBackend;
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.protocol.internal.client.ControlPlaneClient;
+import io.wgfabric.protocol.internal.client.ControlPlaneException;
+import io.wgfabric.protocol.internal.storage.IdentityStore;
+import io.wgfabric.protocol.internal.system.NetworkConfigException;
+import io.wgfabric.protocol.internal.wire.ApiProblemType;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+
+/** Permanently removes the local node from its cluster. */
+public final class ClusterLeaveClient {
+    private static final int TEARDOWN_ATTEMPTS = 4;
+
+    private ClusterLeaveClient() {}
+
+    /**
+     * Removes this node from the cluster. Then deletes the node's interfaces and erases its data directory. A running
+     * agent detects this and exits.
+     *
+     * @throws ControlPlaneException if no manager is reachable, in which case nothing has changed
+     * @throws NetworkConfigException if the interfaces cannot be deleted
+     */
+    public static void leave(LocalNodeStore store) throws IOException {
+        IdentityStore.Identity identity = store.identity();
+        NodeId node = identity.node();
+        try (ControlPlaneClient client = NodeClientFactory.of(store)) {
+            client.call("DELETE", "/v1/nodes/" + node, null, Void.class);
+        } catch (ControlPlaneException e) {
+            boolean alreadyRemoved = e.is(ApiProblemType.NODE_REMOVED) || e.is(Reason.NODE_UNKNOWN);
+            if (!alreadyRemoved) {
+                throw e;
+            }
+        }
+        tearDownWithRetry(store);
+        store.erase();
+    }
+
+    /** A running agent cleans up concurrently, and erases the data directory once it has succeeded. */
+    private static void tearDownWithRetry(LocalNodeStore store) throws IOException {
+        for (int attempt = 1; store.hasJoined(); attempt++) {
+            try {
+                tearDown(store);
+                return;
+            } catch (IOException | NetworkConfigException e) {
+                if (attempt == TEARDOWN_ATTEMPTS) {
+                    throw e;
+                }
+                ControlPlaneClient.sleepBeforeRetry();
+            }
+        }
+    }
+
+    /** Deletes the node's interfaces and reverts its host configuration without contacting the cluster. */
+    public static void tearDown(LocalNodeStore store) throws IOException {
+        IdentityStore.Identity identity = store.identity();
+        String interfaceName = identity.interfaceName();
+        if (interfaceName != null) {
+            WireGuardBackend tunnel =
+                    WireGuardBackendFactory.openForMaintenance(interfaceName, store.wireGuardPublicKeys());
+            tunnel.tearDown();
+            Set<Integer> ports = new TreeSet<>(publishedPorts(store, identity));
+            ports.addAll(new AgentlessDeviceGateway(store, identity, InstantSource.system()).tearDown());
+            NftablesFirewall firewall = new NftablesFirewall();
+            Set<String> interfaces = WireGuardBackendFactory.allInterfaces(interfaceName);
+            new ForwardingConfigurator(interfaces, store.hostSettings().forwarding(), firewall)
+                    .apply(ForwardingConfigurator.Config.NONE, HostInterfaces.read(interfaces));
+            new PacketFilter(firewall, interfaceName).remove();
+            new PortSharingRules(firewall, interfaceName).remove();
+            new DnsConfigurator(store.identity(), List.of(), firewall).clear();
+            new FirewallAllowRules(interfaces).apply(List.of(), false);
+            RouteConfig noRoutes = RouteConfig.empty(ports);
+            tunnel.applyRouting(noRoutes);
+            new OverlayTrafficLeakGuard(firewall, interfaceName).apply(noRoutes);
+        }
+    }
+
+    /** Returns the ports for which the agent last installed routing rules. The identity may have others. */
+    private static Set<Integer> publishedPorts(LocalNodeStore store, IdentityStore.Identity identity) {
+        try {
+            return LocalNodeStatus.netmap(store, identity)
+                    .member(identity.node())
+                    .map(RouteConfigFactory::ports)
+                    .orElse(Set.of());
+        } catch (IOException e) {
+            return Set.of();
+        }
+    }
+}

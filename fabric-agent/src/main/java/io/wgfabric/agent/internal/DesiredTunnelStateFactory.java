@@ -1,0 +1,206 @@
+package io.wgfabric.agent.internal;
+
+import io.wgfabric.agent.internal.firewall.ForwardingConfigurator;
+import io.wgfabric.agent.internal.paths.PathSelector;
+import io.wgfabric.agent.internal.wireguard.DesiredPeer;
+import io.wgfabric.agent.internal.wireguard.DesiredWireGuardState;
+import io.wgfabric.agent.internal.wireguard.InterfaceKeyAndPort;
+import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.node.KeyRotation;
+import io.wgfabric.protocol.internal.crypto.PresharedKey;
+import io.wgfabric.protocol.internal.crypto.PrivateKey;
+import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import io.wgfabric.protocol.internal.peering.EndpointCandidate;
+import io.wgfabric.protocol.internal.peering.HubSelector;
+import io.wgfabric.protocol.internal.peering.PeerPath;
+import io.wgfabric.protocol.internal.peering.Reachability;
+import io.wgfabric.protocol.internal.peering.RoutePlan;
+import io.wgfabric.protocol.internal.peering.StaticPeer;
+import io.wgfabric.protocol.internal.wire.PresharedKeyRequest.PeerPair;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Computes the desired state of this node's interfaces from the netmap and the node's keys. Has no side effects. */
+final class DesiredTunnelStateFactory {
+    private DesiredTunnelStateFactory() {}
+
+    /**
+     * The host-local inputs to the WireGuard configuration. The netmap does not contain them.
+     *
+     * @param hub see {@link PathSelector#hub}
+     * @param excluded see {@link RouteConfigFactory#loadExcludedRanges}
+     * @param psk looks up the PSK that two nodes share, or null if it is unknown
+     */
+    record LocalContext(
+            Map<NodeId, PeerPath> paths,
+            @Nullable NodeId hub,
+            int mtu,
+            Collection<Prefix> excluded,
+            @Nullable NodeId exit,
+            Function<PeerPair, @Nullable PresharedKey> psk) {}
+
+    /** Returns the desired WireGuard state that follows from the netmap alone, with static paths. */
+    static DesiredWireGuardState of(Netmap netmap, Member self, WireGuardKeys keys) {
+        return of(netmap, self, keys, List.of());
+    }
+
+    static DesiredWireGuardState of(Netmap netmap, Member self, WireGuardKeys keys, Collection<Prefix> excluded) {
+        NodeId hub = StaticPeer.hubOf(netmap, self).orElse(null);
+        var context = new LocalContext(StaticPeer.paths(netmap, self), hub, netmap.mtu(), excluded, null, pair -> null);
+        return of(netmap, self, keys, context);
+    }
+
+    static DesiredWireGuardState of(Netmap netmap, Member self, WireGuardKeys keys, LocalContext context) {
+
+        RoutePlan routes =
+                new RoutePlan(netmap, self, context.paths(), context.hub(), context.excluded(), context.exit());
+        Map<NodeId, Set<Prefix>> allowedIps = routes.allowedIpsByPeer();
+        List<DesiredPeer> peers = new ArrayList<>();
+        for (Member member : netmap.members()) {
+            PeerPath path = context.paths().get(member.id());
+            PeerPath tunnel = path instanceof PeerPath.ViaHub viaHub ? viaHub.attempt() : path;
+            Set<Prefix> allowed = allowedIps.getOrDefault(member.id(), Set.of());
+            Function<InterfaceSlot, @Nullable PresharedKey> psk = slot -> psk(self, member, slot, keys, context.psk());
+            if (tunnel instanceof PeerPath.OnDemand onDemand) {
+                peers.add(onDemandPeer(self, member, onDemand, allowed, psk));
+            } else if (tunnel instanceof PeerPath.Direct direct) {
+                peers.add(staticPeer(self, member, direct, allowed, psk));
+            }
+        }
+
+        boolean spare =
+                self.preparesSpare() || self.usesSpare() || peers.stream().anyMatch(peer -> peer.spareKey() != null);
+        return new DesiredWireGuardState(
+                self.addresses(),
+                routes.routedPrefixes(),
+                context.mtu(),
+                slotKey(self, keys, InterfaceSlot.MAIN),
+                spare ? slotKey(self, keys, InterfaceSlot.SPARE) : null,
+                peers);
+    }
+
+    static ForwardingConfigurator.Config forwarding(Netmap netmap, Member self) {
+        boolean relays = HubSelector.canForward(self) || self.isGateway();
+        return new ForwardingConfigurator.Config(
+                relays, netmap.pools(), self.subnetRoutes(), netmap.subnetsOfOthers(self));
+    }
+
+    static boolean isExitNode(Member member) {
+        return member.subnetRoutes().stream().anyMatch(network -> network.length() == 0);
+    }
+
+    /** Returns the private key and listen port for one of this node's two WireGuard interfaces. */
+    private static InterfaceKeyAndPort slotKey(Member self, WireGuardKeys keys, InterfaceSlot slot) {
+        // The phase that installs a new key starts once all online nodes have left the interface.
+        KeyRotation.Phase switchPhase =
+                slot == InterfaceSlot.MAIN ? KeyRotation.Phase.MOVE_BACK : KeyRotation.Phase.REKEY_SPARE;
+        return new InterfaceKeyAndPort(key(self, keys, slot), self.endpoints().port(slot), phase(self) == switchPhase);
+    }
+
+    /**
+     * Returns the private key to configure on a WireGuard interface. This is normally the key that matches the netmap.
+     * The spare slot gets its next key before publication, because no peer uses it yet. The main slot does not:
+     * changing its key ends its sessions, and if the rotation were then aborted, peers would move back to sessions that
+     * still look alive to them.
+     */
+    static PrivateKey key(Member self, WireGuardKeys keys, InterfaceSlot slot) {
+        PrivateKey next = keys.next(slot);
+        if (next == null) {
+            return keys.current(slot);
+        }
+        boolean published = self.keys().key(slot).equals(next.publicKey());
+        boolean slotUnused = slot == InterfaceSlot.SPARE && phase(self) == KeyRotation.Phase.REKEY_SPARE;
+        return published || slotUnused ? next : keys.current(slot);
+    }
+
+    static KeyRotation.Phase rekeyPhase(InterfaceSlot slot) {
+        return slot == InterfaceSlot.MAIN ? KeyRotation.Phase.REKEY_MAIN : KeyRotation.Phase.REKEY_SPARE;
+    }
+
+    static KeyRotation.@Nullable Phase phase(Member self) {
+        return self.rotation() == null ? null : self.rotation().phase();
+    }
+
+    /**
+     * Returns whether this node lacks the private key for one of its public keys. Always false during a key rotation.
+     */
+    static boolean isMissingKeys(Member self, WireGuardKeys keys) {
+        Set<PublicKey> held = keys.allPublic();
+        return self.rotation() == null
+                && !held.containsAll(Set.of(self.keys().main(), self.keys().spare()));
+    }
+
+    /**
+     * Returns the pre-shared key for a peer. Null until that key has been fetched and the netmap lists this node's
+     * current public key.
+     */
+    private static @Nullable PresharedKey psk(
+            Member self,
+            Member member,
+            InterfaceSlot slot,
+            WireGuardKeys keys,
+            Function<PeerPair, @Nullable PresharedKey> pskLookup) {
+        PeerPair pair = PresharedKeyCache.pair(self, member, slot);
+        if (pair.generation() == 0) {
+            return PresharedKey.NONE;
+        }
+        return key(self, keys, slot).publicKey().equals(pair.own()) ? pskLookup.apply(pair) : null;
+    }
+
+    private static DesiredPeer onDemandPeer(
+            Member self,
+            Member member,
+            PeerPath.OnDemand path,
+            Set<Prefix> allowed,
+            Function<InterfaceSlot, @Nullable PresharedKey> psk) {
+        boolean onSpare = path.migrates() && (self.isOnSpare() || member.isOnSpare());
+        return new DesiredPeer(
+                member.id().text(),
+                allowed,
+                member.keys().main(),
+                path.spare() == null ? null : member.keys().spare(),
+                onSpare ? ObservedWireGuardState.SPARE : ObservedWireGuardState.MAIN,
+                // The two ends may disagree on whether the pair has to move, so either may start the handshake.
+                true,
+                path.main(),
+                path.spare(),
+                // WireGuard starts a handshake when a keepalive is switched on.
+                path.renewsSession() ? Reachability.KEEPALIVE_SECONDS : 0,
+                psk.apply(InterfaceSlot.MAIN),
+                psk.apply(InterfaceSlot.SPARE),
+                true);
+    }
+
+    private static DesiredPeer staticPeer(
+            Member self,
+            Member member,
+            PeerPath.Direct path,
+            Set<Prefix> allowed,
+            Function<InterfaceSlot, @Nullable PresharedKey> psk) {
+        boolean pairUsesSpare = self.usesSpare() || member.usesSpare() || self.preparesSpare();
+        EndpointCandidate candidate = path.initiator() ? path.candidate() : null;
+        return new DesiredPeer(
+                member.id().text(),
+                allowed,
+                member.keys().main(),
+                pairUsesSpare ? member.keys().spare() : null,
+                self.isOnSpare() || member.isOnSpare() ? ObservedWireGuardState.SPARE : ObservedWireGuardState.MAIN,
+                path.initiator(),
+                candidate == null ? null : candidate.main(),
+                candidate == null ? null : candidate.spare(),
+                path.initiator() ? path.keepaliveSeconds() : 0,
+                psk.apply(InterfaceSlot.MAIN),
+                psk.apply(InterfaceSlot.SPARE),
+                false);
+    }
+}

@@ -1,0 +1,126 @@
+package io.wgfabric.agent.internal;
+
+import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
+import io.wgfabric.agent.internal.firewall.NftablesFirewall;
+import io.wgfabric.agent.internal.firewall.OverlayTrafficLeakGuard;
+import io.wgfabric.agent.internal.paths.PathReport;
+import io.wgfabric.agent.internal.underlay.LocalNetworkMonitor;
+import io.wgfabric.agent.internal.wireguard.DesiredWireGuardState;
+import io.wgfabric.agent.internal.wireguard.RouteConfig;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import io.wgfabric.protocol.internal.storage.IdentityStore;
+import io.wgfabric.protocol.internal.system.NetworkConfigException;
+import java.io.IOException;
+import java.util.Collection;
+import java.util.Set;
+
+/** Selects the exit node of this host. Only the host's local administrator can change it. */
+public final class ExitNodeSelector {
+    private ExitNodeSelector() {}
+
+    /**
+     * Selects an exit node as this host's default route. The setting persists across restarts.
+     *
+     * @throws IOException if the node is not an exit node or this node cannot use it
+     */
+    public static Member select(LocalNodeStore store, String nameOrId) throws IOException {
+        IdentityStore.Identity identity = store.identity();
+        if (identity.role() == NodeRole.MGMT) {
+            throw new IOException("a manager cannot use an exit node because it must"
+                    + " respond to requests over the underlay network");
+        }
+        Netmap netmap = LocalNodeStatus.netmap(store, identity);
+        Member exit = netmap.members().stream()
+                .filter(member -> member.id().text().equals(nameOrId)
+                        || member.name().toString().equals(nameOrId))
+                .findFirst()
+                .orElseThrow(
+                        () -> new IOException("cannot select the exit node: this node knows no peer with that name or "
+                                + "ID; see 'fabric node list'"));
+        requireUsable(netmap, identity.node(), exit);
+        NodeId previous = store.hostSettings().selectedExitNode();
+        store.hostSettings().saveExitNode(new HostSettingsStore.ExitNodeSetting(exit.id()));
+        try {
+            apply(store, identity);
+        } catch (IOException e) {
+            store.hostSettings().saveExitNode(new HostSettingsStore.ExitNodeSetting(previous));
+            throw e;
+        }
+        return exit;
+    }
+
+    static void requireUsable(Netmap netmap, NodeId self, Member exit) throws IOException {
+        if (exit.id().equals(self)) {
+            throw new IOException("a node cannot be its own exit node");
+        }
+        if (!DesiredTunnelStateFactory.isExitNode(exit)) {
+            throw new IOException(
+                    "node " + exit.name() + " is not an exit node; run 'fabric peer advertise-routes 0.0.0.0/0,::/0'"
+                            + " on it, then approve the routes with 'fabric node routes'");
+        }
+        boolean hub = netmap.member(self).map(Member::isHub).orElse(false);
+        if (netmap.isHubAndSpoke() && !hub && !exit.isHub()) {
+            throw new IOException(
+                    "node " + exit.name() + " cannot be the exit node because it is not a hub; choose a hub");
+        }
+    }
+
+    /**
+     * Stops using an exit node. The host's own default route is in effect when this method returns.
+     *
+     * @throws NetworkConfigException if the routing rules cannot be changed
+     */
+    public static void clear(LocalNodeStore store) throws IOException {
+        IdentityStore.Identity identity = store.identity();
+        store.hostSettings().saveExitNode(new HostSettingsStore.ExitNodeSetting(null));
+        String interfaceName = identity.interfaceName();
+        try {
+            apply(store, identity);
+        } catch (IOException e) {
+            // A missing netmap must not leave the host without internet access. A running agent restores the overlay's
+            // rules.
+            if (interfaceName != null) {
+                apply(store, interfaceName, RouteConfig.empty(Set.of(identity.mainPort(), identity.sparePort())));
+            }
+        }
+    }
+
+    /** Updates the host's routing for the selected exit node. A running agent then configures the WireGuard peer. */
+    private static void apply(LocalNodeStore store, IdentityStore.Identity identity) throws IOException {
+        String interfaceName = identity.interfaceName();
+        if (interfaceName == null) {
+            return;
+        }
+        Netmap netmap = LocalNodeStatus.netmap(store, identity);
+        Member self = netmap.member(identity.node())
+                .orElseThrow(
+                        () -> new IOException("this node is not listed as a cluster member; check 'fabric node list'"));
+        RouteConfigFactory routing = new RouteConfigFactory(store);
+        LocalNetworkMonitor networks = new LocalNetworkMonitor(interfaceName);
+        networks.refresh(netmap);
+        routing.resolve(netmap.managerApis());
+        routing.loadExitNode(self);
+        Collection<Prefix> excluded = routing.loadExcludedRanges(netmap, self, networks.attached());
+        DesiredWireGuardState desired = networks.restrictToSupported(
+                DesiredTunnelStateFactory.of(netmap, self, store.keyStore().keys(), excluded));
+        Set<Integer> agentPorts = Set.copyOf(
+                store.hostSettings().pathReport().orElse(PathReport.INITIAL).agentPorts());
+        apply(
+                store,
+                interfaceName,
+                routing.create(netmap, self, desired, networks.physicalNetworks(), agentPorts, netmap.managerApis()));
+    }
+
+    private static void apply(LocalNodeStore store, String interfaceName, RouteConfig config) throws IOException {
+        String error = new OverlayTrafficLeakGuard(new NftablesFirewall(), interfaceName).applyOnce(config);
+        if (config.useExitNode() && !error.isEmpty()) {
+            throw new IOException("cannot redirect DNS queries to the exit node: " + error);
+        }
+        WireGuardBackendFactory.openForMaintenance(interfaceName, store.wireGuardPublicKeys())
+                .applyRouting(config);
+    }
+}

@@ -1,0 +1,253 @@
+package io.wgfabric.agent.internal;
+
+import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
+import io.wgfabric.agent.internal.dns.DnsConfigurator;
+import io.wgfabric.agent.internal.firewall.DropReason;
+import io.wgfabric.agent.internal.firewall.FirewallAllowRules;
+import io.wgfabric.agent.internal.firewall.ForwardingConfigurator;
+import io.wgfabric.agent.internal.firewall.HostInterfaces;
+import io.wgfabric.agent.internal.firewall.NftablesFirewall;
+import io.wgfabric.agent.internal.firewall.OverlayTrafficLeakGuard;
+import io.wgfabric.agent.internal.firewall.PacketFilter;
+import io.wgfabric.agent.internal.firewall.PacketFilterConfigFactory;
+import io.wgfabric.agent.internal.firewall.PacketFilterStatus;
+import io.wgfabric.agent.internal.firewall.PortSharingRules;
+import io.wgfabric.agent.internal.host.HostNetwork;
+import io.wgfabric.agent.internal.host.PortSharing;
+import io.wgfabric.agent.internal.paths.PingProber;
+import io.wgfabric.agent.internal.wireguard.RouteConfig;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.policy.AccessRule;
+import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.storage.IdentityStore;
+import io.wgfabric.protocol.internal.wire.Heartbeat;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Configures the host's packet filter, IP forwarding, DNS and third-party firewalls for overlay traffic. Confined to
+ * the reconcile thread.
+ */
+final class HostConfigurator implements HostNetwork {
+    private static final Logger LOGGER = System.getLogger(HostConfigurator.class.getName());
+
+    private final HostSettingsStore settings;
+    private final NodeRole role;
+    private final NftablesFirewall firewall = new NftablesFirewall();
+    private final OverlayTrafficLeakGuard leakGuard;
+    private final ForwardingConfigurator forwarding;
+    private final @Nullable PacketFilter filter;
+    private final @Nullable PortSharingRules portSharing;
+    private final Set<String> interfaces;
+    private final DnsConfigurator dns;
+
+    /** The rules that allow mesh traffic through third-party firewalls. A gateway also needs its device interface. */
+    private final FirewallAllowRules meshExceptions;
+
+    private final FirewallAllowRules gatewayExceptions;
+
+    private ForwardingConfigurator.@Nullable Config lastRestricted;
+
+    /** The netmap from which the cached firewall rules were computed. */
+    private @Nullable Netmap filterNetmap;
+
+    private PacketFilter.@Nullable Config filterConfig;
+    private @Nullable String filterError;
+    private HostInterfaces host = HostInterfaces.NONE;
+    private RouteConfig.ExitDns exitDns = RouteConfig.ExitDns.NONE;
+    private RouteSettings routeSettings = new RouteSettings(List.of(), List.of(), List.of());
+    private @Nullable List<AccessRule> rules;
+
+    private record RouteSettings(List<Prefix> advertised, List<Prefix> withoutSnat, List<Prefix> declined) {}
+
+    HostConfigurator(HostSettingsStore settings, IdentityStore.Identity identity, List<String> preferredManagers) {
+        this.settings = settings;
+        role = identity.role();
+        String interfaceName = identity.interfaceName();
+        interfaces = interfaceName == null ? Set.of() : WireGuardBackendFactory.allInterfaces(interfaceName);
+        leakGuard = new OverlayTrafficLeakGuard(firewall, interfaceName);
+        forwarding = new ForwardingConfigurator(interfaces, settings.forwarding(), firewall);
+        dns = new DnsConfigurator(identity, preferredManagers, firewall);
+        filter = interfaceName == null ? null : new PacketFilter(firewall, interfaceName);
+        portSharing = interfaceName == null ? null : new PortSharingRules(firewall, interfaceName);
+        meshExceptions = new FirewallAllowRules(
+                interfaceName == null ? Set.of() : WireGuardBackendFactory.interfaceNames(interfaceName));
+        gatewayExceptions = new FirewallAllowRules(interfaces);
+    }
+
+    @Override
+    public void onChange(Runnable listener) {
+        firewall.onChange(listener);
+    }
+
+    @Override
+    public void observe() {
+        try {
+            if (!interfaces.isEmpty()) {
+                host = HostInterfaces.read(interfaces);
+            }
+            var current = new RouteSettings(
+                    settings.advertisedRoutes(), settings.routesWithoutSnat(), settings.declinedRoutes());
+            if (!current.equals(routeSettings)) {
+                routeSettings = current;
+                filterConfig = null;
+            }
+        } catch (IOException e) {
+            // Continue with the previous values, because removed peers and rules must still take effect.
+            LOGGER.log(Level.WARNING, "Cannot read the network settings of this host: {0}", e.getMessage());
+        }
+    }
+
+    @Override
+    public PacketFilterStatus applyPacketFilter(Netmap netmap, Netmap.Member self) throws IOException {
+        PacketFilter.Config config = filterConfig(netmap, self);
+        boolean hasPolicy = config.policy() != null;
+        if (filter == null) {
+            String error =
+                    "the agent has no network interface to filter; your application must enforce the access policy";
+            return hasPolicy ? new PacketFilterStatus(error, false, List.of(), List.of()) : PacketFilterStatus.ACTIVE;
+        }
+        String error = filter.apply(config, host);
+        String consequence = hasPolicy
+                ? Heartbeat.TUNNEL_DOWN_PREFIX
+                : "the overlay is not isolated from this host's other networks: ";
+        recordFilterError(error.isEmpty() ? "" : consequence + error);
+        return new PacketFilterStatus(
+                error,
+                hasPolicy && !error.isEmpty(),
+                DesiredTunnelStateFactory.isExitNode(self) ? host.publicSubnets() : List.of(),
+                routeSettings.declined());
+    }
+
+    private void recordFilterError(String message) throws IOException {
+        if (!message.equals(filterError)) {
+            if (!message.isEmpty()) {
+                LOGGER.log(Level.WARNING, "No packet filter; {0}", message);
+            }
+            // Assign first: a full disk must not keep the next pass from taking the tunnel down.
+            filterError = message;
+            settings.saveFilterError(message);
+        }
+    }
+
+    @Override
+    public Map<DropReason, Long> droppedPackets() {
+        return filter == null ? Map.of() : filter.drops().totals();
+    }
+
+    @Override
+    public PortSharing portSharing() {
+        return portSharing != null && PortSharingRules.isSupported() ? PortSharing.TRANSLATED : PortSharing.NONE;
+    }
+
+    @Override
+    public boolean ping(Address address) {
+        return PingProber.isAnswered(address);
+    }
+
+    @Override
+    public String sharePorts(Map<Integer, Integer> ports) {
+        return Objects.requireNonNull(portSharing).apply(ports);
+    }
+
+    @Override
+    public void applyLeakGuard(RouteConfig routeConfig) {
+        exitDns = routeConfig.exitDns();
+        leakGuard.apply(routeConfig);
+    }
+
+    @Override
+    public void reconcile(Netmap netmap, Netmap.Member self, boolean hostInterfaces) throws IOException {
+        ForwardingConfigurator.Config config = filterConfig(netmap, self).forwarding();
+        forwarding.apply(config, host);
+        dns.reconcile(
+                netmap,
+                self,
+                settings.isDnsEnabled(),
+                exitDns,
+                filterConfig(netmap, self).exitClients(),
+                host.containerSubnets());
+        if (hostInterfaces) {
+            FirewallAllowRules exceptions = self.isGateway() ? gatewayExceptions : meshExceptions;
+            exceptions.checkForChanges(firewall);
+            exceptions.apply(netmap.pools(), !config.isEmpty());
+        }
+    }
+
+    @Override
+    public void updateNames(Netmap netmap) {
+        dns.updateNames(netmap);
+    }
+
+    @Override
+    public void clear() {
+        forwarding.apply(ForwardingConfigurator.Config.NONE, host);
+        if (filter != null) {
+            filter.remove();
+        }
+        if (portSharing != null) {
+            portSharing.remove();
+        }
+        dns.clear();
+        gatewayExceptions.apply(List.of(), false);
+    }
+
+    @Override
+    public void release() {
+        firewall.release();
+        dns.release();
+    }
+
+    /** Returns the packet filter configuration, which is cached until the netmap or the route settings change. */
+    @SuppressWarnings("ReferenceEquality")
+    private PacketFilter.Config filterConfig(Netmap netmap, Netmap.Member self) {
+        if (filterConfig == null || filterNetmap != netmap) {
+            filterNetmap = netmap;
+            ForwardingConfigurator.Config requested = DesiredTunnelStateFactory.forwarding(netmap, self)
+                    .withHostSettings(routeSettings.withoutSnat(), routeSettings.declined());
+            filterConfig = PacketFilterConfigFactory.of(netmap, self, restrictToAdvertised(requested));
+            if (!Objects.equals(netmap.rules(), rules)) {
+                rules = netmap.rules();
+                if (rules == null) {
+                    LOGGER.log(Level.INFO, "Netmap revision {0} has no access policy", netmap.revision());
+                } else {
+                    // A number as a parameter would load the locale data, which delays the first policy.
+                    String count = rules.size() + (rules.size() == 1 ? " rule" : " rules");
+                    LOGGER.log(
+                            Level.INFO, "Netmap revision {0} has an access policy with {1}", netmap.revision(), count);
+                }
+            }
+        }
+        return filterConfig;
+    }
+
+    /** Restricts forwarding to the routes that this node advertises. A compromised manager thus cannot add others. */
+    private ForwardingConfigurator.Config restrictToAdvertised(ForwardingConfigurator.Config requested) {
+        List<Prefix> advertised = new ArrayList<>(routeSettings.advertised());
+        if (role == NodeRole.MGMT) {
+            advertised.addAll(requested.pools());
+        }
+        ForwardingConfigurator.Config allowed = requested.restrictTo(advertised);
+        if (!allowed.equals(requested) && !requested.equals(lastRestricted)) {
+            boolean relayingDenied = requested.relays() && !allowed.relays();
+            List<Prefix> denied = new ArrayList<>(requested.localSubnets());
+            denied.removeAll(allowed.localSubnets());
+            String message = relayingDenied
+                    ? "Not relaying traffic for other nodes; to allow it, add 'hub' to the list"
+                            + " given to 'fabric peer advertise-routes'"
+                    : "Not forwarding to unadvertised subnets " + denied + "; see 'fabric peer advertise-routes'";
+            LOGGER.log(Level.WARNING, message);
+        }
+        lastRestricted = allowed.equals(requested) ? null : requested;
+        return allowed;
+    }
+}

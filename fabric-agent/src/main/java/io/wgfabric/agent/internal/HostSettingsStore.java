@@ -1,0 +1,212 @@
+package io.wgfabric.agent.internal;
+
+import io.wgfabric.agent.internal.firewall.ForwardingConfigurator;
+import io.wgfabric.agent.internal.paths.PathReport;
+import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.protocol.internal.storage.NodeDataDirectory;
+import io.wgfabric.protocol.internal.storage.NodeDataFileName;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stores host-specific state in the data directory. This covers the local administrator's settings and the changes that
+ * the agent made to the host. A netmap cannot override them. Each file is updated atomically; there is no other
+ * synchronization.
+ */
+public final class HostSettingsStore {
+    private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
+
+    private final NodeDataDirectory directory;
+
+    // Every reconcile pass checks these files. Unlike Files, File reports a missing file without an exception.
+    private final List<File> settingsFiles;
+    private final File quarantineFile;
+
+    HostSettingsStore(NodeDataDirectory directory) {
+        this.directory = directory;
+        settingsFiles = Stream.of(
+                        NodeDataFileName.EXIT_NODE,
+                        NodeDataFileName.ADVERTISED_ROUTES,
+                        NodeDataFileName.ROUTES_WITHOUT_SNAT,
+                        NodeDataFileName.DECLINED_ROUTES,
+                        NodeDataFileName.DNS)
+                .map(name -> directory.resolve(name).toFile())
+                .toList();
+        quarantineFile = directory.resolve(NodeDataFileName.QUARANTINE).toFile();
+    }
+
+    record ExitNodeSetting(@Nullable NodeId node) {}
+
+    private record RouteList(List<Prefix> networks) {}
+
+    private record QuarantineState(String why) {}
+
+    private record FilterError(String message) {}
+
+    private record DnsSetting(boolean on) {}
+
+    /**
+     * The IP forwarding sysctls that the agent has enabled. Valid only for the system boot whose ID is
+     * {@code boot}.
+     */
+    private record ForwardingState(String boot, Set<String> families) {}
+
+    Optional<ExitNodeSetting> exitNode() throws IOException {
+        return directory.readIfExists(NodeDataFileName.EXIT_NODE, ExitNodeSetting.class);
+    }
+
+    @Nullable NodeId selectedExitNode() throws IOException {
+        return exitNode().map(ExitNodeSetting::node).orElse(null);
+    }
+
+    void saveExitNode(ExitNodeSetting exit) throws IOException {
+        directory.write(NodeDataFileName.EXIT_NODE, exit);
+    }
+
+    /** Returns the subnets that this node advertises. The agent forwards to no others, regardless of the netmap. */
+    public List<Prefix> advertisedRoutes() throws IOException {
+        return readRoutes(NodeDataFileName.ADVERTISED_ROUTES);
+    }
+
+    public void saveAdvertisedRoutes(List<Prefix> routes) throws IOException {
+        directory.write(NodeDataFileName.ADVERTISED_ROUTES, new RouteList(routes));
+    }
+
+    /**
+     * Returns the routes, possibly including default routes, to which this node forwards without source NAT. An entry
+     * has an effect only if it equals an advertised route.
+     */
+    public List<Prefix> routesWithoutSnat() throws IOException {
+        return readRoutes(NodeDataFileName.ROUTES_WITHOUT_SNAT);
+    }
+
+    /** Replaces the {@link #routesWithoutSnat}. A running agent applies them to new connections within seconds. */
+    public void saveRoutesWithoutSnat(List<Prefix> routes) throws IOException {
+        directory.write(NodeDataFileName.ROUTES_WITHOUT_SNAT, new RouteList(routes));
+    }
+
+    /** Returns the address ranges in which this node does not use the subnet routes of other nodes. */
+    public List<Prefix> declinedRoutes() throws IOException {
+        return readRoutes(NodeDataFileName.DECLINED_ROUTES);
+    }
+
+    /**
+     * Replaces the {@link #declinedRoutes}. A running agent applies them within seconds.
+     *
+     * @throws IllegalArgumentException if there are more than {@link ClusterLimits#MAX_ROUTES}
+     */
+    public void saveDeclinedRoutes(List<Prefix> ranges) throws IOException {
+        if (ranges.size() > ClusterLimits.MAX_ROUTES) {
+            throw new IllegalArgumentException(
+                    "a node can decline at most " + ClusterLimits.MAX_ROUTES + " ranges; combine them into wider ones");
+        }
+        directory.write(NodeDataFileName.DECLINED_ROUTES, new RouteList(ranges));
+    }
+
+    private List<Prefix> readRoutes(NodeDataFileName file) throws IOException {
+        return directory
+                .readIfExists(file, RouteList.class)
+                .map(RouteList::networks)
+                .orElse(List.of());
+    }
+
+    /** Returns whether node names are added to this host's {@code /etc/hosts}. */
+    boolean isDnsEnabled() throws IOException {
+        return directory
+                .readIfExists(NodeDataFileName.DNS, DnsSetting.class)
+                .map(DnsSetting::on)
+                .orElse(true);
+    }
+
+    public void saveDnsEnabled(boolean enabled) throws IOException {
+        directory.write(NodeDataFileName.DNS, new DnsSetting(enabled));
+    }
+
+    /** Returns a number that changes whenever the exit node, route or DNS setting changes. */
+    long settingsVersion() {
+        long version = 0;
+        for (File file : settingsFiles) {
+            version += file.lastModified();
+        }
+        return version;
+    }
+
+    /** Returns why this node is quarantined, as last recorded by its agent. */
+    public Optional<String> quarantineReason() throws IOException {
+        return directory
+                .readIfExists(NodeDataFileName.QUARANTINE, QuarantineState.class)
+                .map(QuarantineState::why);
+    }
+
+    /** Stores why this node is quarantined, or deletes the record if the reason is null. */
+    void saveQuarantineReason(@Nullable String reason) throws IOException {
+        if (reason == null) {
+            if (quarantineFile.exists()) {
+                directory.delete(NodeDataFileName.QUARANTINE);
+            }
+        } else if (!reason.equals(quarantineReason().orElse(null))) {
+            directory.write(NodeDataFileName.QUARANTINE, new QuarantineState(reason));
+        }
+    }
+
+    /** Returns why the agent could not install its packet filter, and the consequence; empty if it could. */
+    public Optional<String> filterError() throws IOException {
+        return directory
+                .readIfExists(NodeDataFileName.FILTER_ERROR, FilterError.class)
+                .map(FilterError::message);
+    }
+
+    void saveFilterError(String message) throws IOException {
+        if (message.isEmpty()) {
+            directory.delete(NodeDataFileName.FILTER_ERROR);
+        } else {
+            directory.write(NodeDataFileName.FILTER_ERROR, new FilterError(message));
+        }
+    }
+
+    /** Returns the agent's last report of its paths. An unreadable report counts as missing. */
+    public Optional<PathReport> pathReport() {
+        try {
+            return directory.readIfExists(NodeDataFileName.PATHS, PathReport.class);
+        } catch (IOException e) {
+            return Optional.empty();
+        }
+    }
+
+    void savePathReport(PathReport report) throws IOException {
+        directory.write(NodeDataFileName.PATHS, report);
+    }
+
+    public ForwardingConfigurator.StateStore forwarding() {
+        return new ForwardingConfigurator.StateStore() {
+            @Override
+            public Set<String> load() throws IOException {
+                try {
+                    ForwardingState saved = directory.read(NodeDataFileName.FORWARDING, ForwardingState.class);
+                    return saved.boot().equals(boot()) ? saved.families() : Set.of();
+                } catch (NoSuchFileException e) {
+                    return Set.of();
+                }
+            }
+
+            @Override
+            public void save(Set<String> sysctls) throws IOException {
+                directory.write(NodeDataFileName.FORWARDING, new ForwardingState(boot(), Set.copyOf(sysctls)));
+            }
+        };
+    }
+
+    private static String boot() throws IOException {
+        return Files.exists(BOOT_ID) ? Files.readString(BOOT_ID).strip() : "";
+    }
+}

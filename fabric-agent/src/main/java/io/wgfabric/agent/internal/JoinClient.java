@@ -1,0 +1,320 @@
+package io.wgfabric.agent.internal;
+
+import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
+import io.wgfabric.agent.internal.underlay.LocalSubnets;
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.node.ManagerEndpoints;
+import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.protocol.internal.client.ControlPlaneClient;
+import io.wgfabric.protocol.internal.client.ControlPlaneException;
+import io.wgfabric.protocol.internal.client.ProxySettings;
+import io.wgfabric.protocol.internal.crypto.Certificates;
+import io.wgfabric.protocol.internal.crypto.CryptoException;
+import io.wgfabric.protocol.internal.crypto.JoinToken;
+import io.wgfabric.protocol.internal.crypto.PinnedTrustManager;
+import io.wgfabric.protocol.internal.crypto.TlsContexts;
+import io.wgfabric.protocol.internal.crypto.TrustBundle;
+import io.wgfabric.protocol.internal.netmap.NetmapVerifier;
+import io.wgfabric.protocol.internal.netmap.SignedNetmap;
+import io.wgfabric.protocol.internal.netmap.VerifiedNetmap;
+import io.wgfabric.protocol.internal.storage.IdentityStore;
+import io.wgfabric.protocol.internal.system.LogMessageThrottle;
+import io.wgfabric.protocol.internal.system.NetworkConfigException;
+import io.wgfabric.protocol.internal.system.UdpPortAvailabilityChecker;
+import io.wgfabric.protocol.internal.system.UnderlayAddressFinder;
+import io.wgfabric.protocol.internal.wire.JoinRequest;
+import io.wgfabric.protocol.internal.wire.JoinResponse;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.charset.StandardCharsets;
+import java.security.KeyPair;
+import java.security.cert.X509Certificate;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Joins a node to a cluster. All local preconditions are checked before the token is used, and a rejected join leaves
+ * no files behind. An interrupted join is retried with the same request ID, so it does not consume the token twice.
+ */
+public final class JoinClient {
+    private static final Logger LOGGER = System.getLogger(JoinClient.class.getName());
+
+    /**
+     * The options for joining a cluster.
+     *
+     * @param interfaceName the main WireGuard interface, or null for a userspace peer or a manager without a tunnel
+     * @param sparePort the UDP port of the standby interface used during key rotation
+     * @param advertise the address at which other nodes reach this node, or null to detect it
+     * @param services the service addresses of a joining manager, or null for a peer
+     * @param managers {@code HOST:PORT} of managers to try before those in the token
+     */
+    public record JoinOptions(
+            String token,
+            NodeRole role,
+            NodeName name,
+            @Nullable String interfaceName,
+            int mainPort,
+            int sparePort,
+            @Nullable String advertise,
+            @Nullable ManagerEndpoints services,
+            List<String> managers) {
+        /** Creates join options without extra manager addresses. Only the managers listed in the token are used. */
+        public JoinOptions(
+                String token,
+                NodeRole role,
+                NodeName name,
+                @Nullable String interfaceName,
+                int mainPort,
+                int sparePort,
+                @Nullable String advertise,
+                @Nullable ManagerEndpoints services) {
+            this(token, role, name, interfaceName, mainPort, sparePort, advertise, services, List.of());
+        }
+
+        @Override
+        public String toString() {
+            return "JoinOptions[" + name + "]";
+        }
+    }
+
+    private JoinClient() {}
+
+    /**
+     * Joins the cluster and stores the node's identity. Does not bring up the interface.
+     *
+     * @throws ControlPlaneException if the cluster rejects the join or is unreachable
+     * @throws IOException if the data directory cannot be written or already belongs to a joined node
+     * @throws NetworkConfigException if WireGuard is unavailable on this host
+     */
+    public static JoinResponse join(LocalNodeStore store, JoinOptions options) throws IOException {
+        return join(store, options, LocalSubnets.attached(), null);
+    }
+
+    /**
+     * Joins the cluster, waiting indefinitely for a manager to become reachable.
+     *
+     * @param onWait periodically receives a message that lists the managers being tried
+     */
+    public static JoinResponse join(LocalNodeStore store, JoinOptions options, Consumer<String> onWait)
+            throws IOException {
+        return join(store, options, LocalSubnets.attached(), onWait);
+    }
+
+    public static JoinResponse join(
+            LocalNodeStore store,
+            JoinOptions options,
+            List<LocalSubnets.AttachedAddress> attached,
+            @Nullable Consumer<String> onWait)
+            throws IOException {
+        if (store.hasJoined()) {
+            throw new IOException(
+                    "data directory " + store.directory() + " already belongs to a joined node; "
+                            + (options.role() == NodeRole.PEER
+                                    ? "start it with 'fabric peer run', or run 'fabric peer leave' first"
+                                    : "remove it from the cluster with 'fabric node remove', and use --data to choose another directory"));
+        }
+        if (options.role() == NodeRole.PEER) {
+            store.requireNoForeignKeys();
+        }
+        JoinToken token = parseToken(options);
+        ProxySettings proxies = ProxySettings.forRole(options.role());
+        if (options.interfaceName() != null) {
+            requireNoOverlap(token, attached, WireGuardBackendFactory.interfaceNames(options.interfaceName()));
+            if (options.advertise() != null) {
+                UnderlayAddressFinder.requireOutsidePools(options.advertise(), token.pools());
+            }
+            WireGuardBackendFactory.requireCreatable(options.interfaceName());
+            UdpPortAvailabilityChecker.requireFreeWireGuard(options.mainPort(), options.sparePort());
+        }
+        RequestId recordedId = null;
+        try {
+            RequestId request = store.beginJoin(sha256(options.token()));
+            recordedId =
+                    JoinRequest.deriveRequestId(request, store.pendingTlsKeys().getPublic());
+            JoinResponse response = requestJoin(store, options, token, proxies, request, onWait);
+            NodeId id = response.node().id();
+            LOGGER.log(
+                    Level.INFO,
+                    "Joined the cluster as {0} ({1}), request ID {2}",
+                    response.node().name(),
+                    id,
+                    recordedId);
+            return response;
+        } catch (ControlPlaneException e) {
+            // Without a response the node may have been admitted. Keep the files so that rerunning the command resumes
+            // the join.
+            if (e.hadNoEffect()) {
+                erase(store);
+            }
+            throw recordedId == null ? e : e.withRequestId(recordedId);
+        } catch (IOException e) {
+            if (!store.isJoining()) {
+                erase(store);
+            }
+            throw e;
+        }
+    }
+
+    /** Erases the data directory. A failure is only logged, so that it does not mask the join error. */
+    private static void erase(LocalNodeStore store) {
+        try {
+            store.erase();
+        } catch (IOException e) {
+            LOGGER.log(
+                    Level.WARNING, "Cannot clean up {0} after the failed join: {1}", store.directory(), e.getMessage());
+        }
+    }
+
+    /** Fails if an overlay address pool in the join token overlaps a subnet attached to this host. */
+    private static void requireNoOverlap(
+            JoinToken token, List<LocalSubnets.AttachedAddress> attached, Set<String> overlayInterfaces) {
+        List<LocalSubnets.PoolOverlap> overlaps = LocalSubnets.overlaps(token.pools(), attached, overlayInterfaces);
+        if (!overlaps.isEmpty()) {
+            String advice = "; remove that subnet from this host, or choose another"
+                    + " --pool for the cluster (the token was not used)";
+            throw new ControlPlaneException(409, "pool-overlap", overlaps.get(0).text() + advice);
+        }
+    }
+
+    private static JoinToken parseToken(JoinOptions options) {
+        JoinToken token;
+        try {
+            token = JoinToken.parseUnverified(options.token());
+        } catch (CryptoException e) {
+            throw new ControlPlaneException(400, Reason.TOKEN_MALFORMED.slug(), String.valueOf(e.getMessage()), e);
+        }
+        if (token.managers().isEmpty()) {
+            String message = "cannot join: the token contains no manager address;"
+                    + " create a new one with 'fabric token create'";
+            throw new ControlPlaneException(400, Reason.TOKEN_MALFORMED.slug(), message);
+        }
+        if (token.role() != options.role()) {
+            String command = token.role() == NodeRole.MGMT ? "fabric server join" : "fabric peer join";
+            String message = "token is for role " + token.role().text() + "; use it with '" + command + "'";
+            throw new ControlPlaneException(403, Reason.TOKEN_WRONG_ROLE.slug(), message);
+        }
+        return token;
+    }
+
+    private static JoinResponse requestJoin(
+            LocalNodeStore store,
+            JoinOptions options,
+            JoinToken token,
+            ProxySettings proxies,
+            RequestId request,
+            @Nullable Consumer<String> onWait)
+            throws IOException {
+        InstantSource clock = InstantSource.system();
+        PinnedTrustManager trust = new PinnedTrustManager(token.cluster(), token.pin(), clock);
+        List<String> managers = Stream.concat(options.managers().stream(), token.managers().stream())
+                .distinct()
+                .toList();
+        ControlPlaneClient client = new ControlPlaneClient(TlsContexts.context(trust), proxies, managers, null);
+        KeyPair tls = store.pendingTlsKeys();
+        List<Address> addresses = UnderlayAddressFinder.discover(
+                options.advertise(),
+                client.nextHops(),
+                address -> token.pools().stream().anyMatch(pool -> pool.contains(address)));
+        var endpoints = new NodeEndpoints(addresses, options.mainPort(), options.sparePort());
+        var join = new JoinRequest(
+                request,
+                options.token(),
+                options.role(),
+                options.name(),
+                store.publicKeys(),
+                endpoints,
+                options.services(),
+                Certificates.createCsr(tls));
+        JoinResponse response;
+        try (client) {
+            response = sendWithRetry(client, join, onWait);
+        }
+        TrustBundle trustBundle = verifyResponse(store, token, trust, response, clock);
+        var identity = new IdentityStore.Identity(
+                response.cluster(),
+                response.node().id(),
+                response.node().name(),
+                options.role(),
+                managers,
+                options.interfaceName(),
+                options.mainPort(),
+                options.sparePort(),
+                options.advertise());
+        store.completeJoin(identity, tls.getPrivate(), response.certificate(), trustBundle, response.signedNetmap());
+        return response;
+    }
+
+    /** Sends the join request. If {@code onWait} is set, retries transient failures with the same request ID. */
+    private static JoinResponse sendWithRetry(
+            ControlPlaneClient client, JoinRequest request, @Nullable Consumer<String> onWait) {
+        LogMessageThrottle backoff = null;
+        while (true) {
+            try {
+                String requestId = request.request().text();
+                return client.callWithLongRetry("POST", "/v1/join", request, JoinResponse.class, requestId);
+            } catch (ControlPlaneException e) {
+                if (onWait == null || !e.isTransient()) {
+                    throw e;
+                }
+                if (backoff == null || backoff.isDue(System.nanoTime())) {
+                    String proxyError = e.isProxyFailure() ? " (" + e.getMessage() + ")" : "";
+                    onWait.accept("Waiting for a manager at " + String.join(", ", client.managers()) + proxyError
+                            + "; if the managers have moved, rerun this command with --manager HOST");
+                }
+                backoff = backoff == null ? new LogMessageThrottle(System.nanoTime()) : backoff;
+                ControlPlaneClient.sleepBeforeRetry();
+            }
+        }
+    }
+
+    /** Verifies the join response against the CA pinned in the join token. Returns the CAs to trust from now on. */
+    private static TrustBundle verifyResponse(
+            LocalNodeStore store,
+            JoinToken token,
+            PinnedTrustManager trust,
+            JoinResponse response,
+            InstantSource clock) {
+        X509Certificate pinned = trust.pinnedCa();
+        if (pinned == null || !response.cluster().equals(token.cluster())) {
+            throw new ControlPlaneException(
+                    403, "untrusted", "join response is from a different cluster than the token");
+        }
+        SignedNetmap netmap = response.signedNetmap();
+        if (netmap == null && !response.node().isPending()) {
+            String message =
+                    "join response contains no netmap (the node's network configuration), so this node cannot start";
+            throw new ControlPlaneException(403, "untrusted", message);
+        }
+        try {
+            TrustBundle trustBundle = TrustBundle.of(pinned).update(response.authorities(), clock.instant());
+            if (netmap != null) {
+                VerifiedNetmap verified =
+                        new NetmapVerifier(token.cluster(), () -> trustBundle, clock).verify(netmap, 1);
+                if (!verified.netmap().isFor(response.node().id())) {
+                    throw new CryptoException(
+                            "invalid join response: its network configuration (netmap) is for another node");
+                }
+                store.netmapFile().cacheVerified(netmap, verified);
+            }
+            return trustBundle;
+        } catch (CryptoException e) {
+            throw new ControlPlaneException(403, "untrusted", String.valueOf(e.getMessage()), e);
+        }
+    }
+
+    /** Hashes a join token. The hash identifies a retry without storing the token itself. */
+    private static String sha256(String text) {
+        return Bytes.sha256(text.getBytes(StandardCharsets.UTF_8)).hex();
+    }
+}

@@ -1,0 +1,102 @@
+package io.wgfabric.agent.internal;
+
+import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.protocol.internal.client.ControlPlaneClient;
+import io.wgfabric.protocol.internal.client.ControlPlaneException;
+import io.wgfabric.protocol.internal.crypto.PrivateKey;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import io.wgfabric.protocol.internal.wire.ApiRequests;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.security.SecureRandom;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Performs this node's part of a WireGuard key rotation. It generates, persists and publishes the new keys. The
+ * reconcile thread advances the rotation, and all requests run on the reporter thread.
+ */
+final class KeyRotator {
+    private static final Logger LOGGER = System.getLogger(KeyRotator.class.getName());
+
+    private final LocalNodeStore store;
+    private final ControlPlaneClient client;
+    private final ScheduledExecutorService executor;
+    private final AtomicBoolean publishing = new AtomicBoolean();
+    private volatile WireGuardKeys keys;
+
+    KeyRotator(LocalNodeStore store, ControlPlaneClient client, ScheduledExecutorService executor) throws IOException {
+        this.store = store;
+        this.client = client;
+        this.executor = executor;
+        keys = store.keyStore().keys();
+    }
+
+    /** Returns the current keys. Thread-safe. */
+    WireGuardKeys keys() {
+        return keys;
+    }
+
+    /**
+     * Advances the key rotation by one step. New keys are persisted before use, so that a restarted agent recognizes
+     * every key on its interfaces.
+     */
+    void advance(Member self, ObservedWireGuardState actual) throws IOException {
+        WireGuardKeys updated = keys.advance(self, actual, () -> PrivateKey.generate(new SecureRandom()));
+        if (!updated.equals(keys)) {
+            store.keyStore().saveKeys(updated);
+            keys = updated;
+        }
+    }
+
+    /**
+     * Sends this node's new public key to a manager during a key rotation, without blocking. Call it on every pass that
+     * has no changes to apply, which also retries a failed request.
+     */
+    void publishNextKey(Member self, ObservedWireGuardState actual) {
+        for (InterfaceSlot slot : InterfaceSlot.values()) {
+            PrivateKey next = keys.next(slot);
+            boolean rekeying = DesiredTunnelStateFactory.phase(self) == DesiredTunnelStateFactory.rekeyPhase(slot);
+            boolean ready = slot == InterfaceSlot.MAIN
+                    || (next != null
+                            && Objects.equals(next.publicKey(), actual.spare().publicKey()));
+            if (rekeying && next != null && ready && publishing.compareAndSet(false, true)) {
+                PublicKey key = next.publicKey();
+                executor.execute(() -> sendKey(self.id(), slot, key));
+            }
+        }
+    }
+
+    private void sendKey(NodeId node, InterfaceSlot slot, PublicKey key) {
+        try {
+            var request = new ApiRequests.PublishKeyRequest(slot, key);
+            String requestId = UUID.randomUUID().toString();
+            client.call("POST", "/v1/nodes/" + node + "/keys", request, Void.class, requestId);
+        } catch (ControlPlaneException e) {
+            // A pass that runs before the netmap lists the key publishes it again.
+            Level level = e.is(Reason.ROTATION_WRONG_PHASE) ? Level.DEBUG : Level.INFO;
+            LOGGER.log(level, "Failed to publish the new WireGuard key; retrying: {0}", e.getMessage());
+        } finally {
+            publishing.set(false);
+        }
+    }
+
+    /**
+     * Requests a key rotation if this node has lost a private key. The netmap then lists a public key that the node
+     * cannot use, for example after a restore.
+     */
+    void rotateIfKeysMissing(@Nullable Member self) {
+        if (self != null && DesiredTunnelStateFactory.isMissingKeys(self, keys)) {
+            LOGGER.log(Level.WARNING, "A WireGuard private key of this node is missing; requesting a key rotation");
+            client.call("POST", "/v1/nodes/" + self.id() + "/rotate", null, Void.class);
+        }
+    }
+}

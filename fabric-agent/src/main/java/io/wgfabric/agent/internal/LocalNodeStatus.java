@@ -1,0 +1,280 @@
+package io.wgfabric.agent.internal;
+
+import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
+import io.wgfabric.agent.internal.firewall.DropStatistics;
+import io.wgfabric.agent.internal.firewall.FirewallConflictDetector;
+import io.wgfabric.agent.internal.firewall.NftablesFirewall;
+import io.wgfabric.agent.internal.firewall.PacketFilter;
+import io.wgfabric.agent.internal.host.TunnelView;
+import io.wgfabric.agent.internal.paths.PathReport;
+import io.wgfabric.agent.internal.paths.PingProber;
+import io.wgfabric.agent.internal.underlay.LocalSubnets;
+import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
+import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
+import io.wgfabric.agent.internal.wireguard.WireGuardBackend;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.node.TunnelPath;
+import io.wgfabric.api.node.TunnelStatus;
+import io.wgfabric.protocol.internal.crypto.CryptoException;
+import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import io.wgfabric.protocol.internal.netmap.NetmapVerifier;
+import io.wgfabric.protocol.internal.netmap.SignedNetmap;
+import io.wgfabric.protocol.internal.netmap.SubnetRouteFilter;
+import io.wgfabric.protocol.internal.storage.IdentityStore;
+import io.wgfabric.protocol.internal.system.NetworkConfigException;
+import java.io.IOException;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The status of the local node, which can be read without a manager or a running agent.
+ *
+ * @param exit the exit node in use, or null if the host uses its own default route
+ * @param warnings one line for each problem found on this host
+ * @param denied the connections that the access policy has recently denied on this node
+ * @param declinedRoutes the ranges in which this host declines subnet routes
+ * @param unusableRoutes the subnet routes in its netmap that the access policy does not let this node use
+ */
+public record LocalNodeStatus(
+        ClusterId cluster,
+        NodeId node,
+        NodeName name,
+        NodeRole role,
+        List<Address> addresses,
+        Revision revision,
+        String interfaceName,
+        String backend,
+        boolean up,
+        List<PeerStatus> peers,
+        @Nullable ExitNodeStatus exit,
+        List<String> warnings,
+        List<DropStatistics.DeniedConnection> denied,
+        List<Prefix> declinedRoutes,
+        List<Prefix> unusableRoutes) {
+    /**
+     * The status of the selected exit node.
+     *
+     * @param name null if the node is no longer in the netmap
+     * @param carries the default routes currently sent to it; empty while it is unreachable or not approved
+     */
+    public record ExitNodeStatus(NodeId node, @Nullable NodeName name, List<Prefix> carries) {}
+
+    /**
+     * The status of a peer as reported by the WireGuard interfaces.
+     *
+     * @param plane the WireGuard interface, main or spare, that carries the peer's traffic
+     * @param via the relay or hub; null for other paths
+     * @param transport how this node reaches the relay; null unless the path is relayed
+     * @param endpoint the endpoint of the direct session, even if it carries no traffic; null before the first
+     *     handshake if the peer is the initiator
+     * @param lastHandshake null if there has been none
+     * @param roundTripMillis the ping round-trip time, or null if no ping was sent or there was no reply within 2 s
+     */
+    public record PeerStatus(
+            NodeId node,
+            NodeName name,
+            NodeRole role,
+            List<Address> addresses,
+            InterfaceSlot plane,
+            TunnelPath path,
+            @Nullable NodeName via,
+            TunnelStatus.@Nullable Transport transport,
+            @Nullable Endpoint endpoint,
+            @Nullable Instant lastHandshake,
+            long receivedBytes,
+            long sentBytes,
+            @Nullable Double roundTripMillis) {}
+
+    /**
+     * Reads the status of the local node, and pings the peers that are in use. May block for several seconds.
+     *
+     * @param agentRunning false if the agent's stored connections are outdated
+     * @param probe whether to ping all peers, which wakes the idle pairs
+     * @throws IOException if the data directory is unreadable or has no joined node
+     * @throws NetworkConfigException if the interfaces cannot be read
+     */
+    public static LocalNodeStatus read(LocalNodeStore store, boolean agentRunning, boolean probe) throws IOException {
+        IdentityStore.Identity identity = store.identity();
+        String interfaceName = identity.interfaceName();
+        if (interfaceName == null) {
+            throw new IOException("cannot read the tunnel status: this node was set up without a WireGuard interface");
+        }
+        WireGuardBackend tunnel =
+                WireGuardBackendFactory.openForMaintenance(interfaceName, store.wireGuardPublicKeys());
+        var denied =
+                new PacketFilter(new NftablesFirewall(), interfaceName).drops().recentlyDenied();
+        return read(
+                store,
+                new TunnelView(interfaceName, tunnel.description(), tunnel::read, PingProber::isAnswered, denied),
+                agentRunning,
+                probe);
+    }
+
+    /** Like {@link #read(LocalNodeStore, boolean, boolean)}, for a tunnel that need not be an interface of the host. */
+    public static LocalNodeStatus read(LocalNodeStore store, TunnelView tunnel, boolean agentRunning, boolean probe)
+            throws IOException {
+        IdentityStore.Identity identity = store.identity();
+        Netmap netmap = netmap(store, identity);
+        ObservedWireGuardState actual = tunnel.interfaces().get();
+        Supplier<PathReport> paths = () ->
+                store.hostSettings().pathReport().filter(report -> agentRunning).orElse(PathReport.INITIAL);
+        List<PeerStatus> peers = new PeerStatusReader(netmap, identity.node(), tunnel, paths).read(probe);
+        return new LocalNodeStatus(
+                identity.cluster(),
+                identity.node(),
+                identity.name(),
+                identity.role(),
+                netmap.member(identity.node()).map(Member::addresses).orElse(List.of()),
+                netmap.revision(),
+                tunnel.interfaceName(),
+                tunnel.backend(),
+                actual.main().up(),
+                peers,
+                exit(store, netmap, actual, peers),
+                collectWarnings(store, netmap, identity),
+                tunnel.denied(),
+                store.hostSettings().declinedRoutes(),
+                netmap.member(identity.node())
+                        .map(self -> SubnetRouteFilter.unusableRoutes(netmap, self))
+                        .orElse(List.of()));
+    }
+
+    /**
+     * Returns the UDP port on which the node's main interface listens, or 0 if there is no such interface.
+     *
+     * @throws NetworkConfigException if the interfaces cannot be read
+     */
+    public static int listenPort(LocalNodeStore store) throws IOException {
+        String interfaceName = store.identity().interfaceName();
+        return interfaceName == null
+                ? 0
+                : WireGuardBackendFactory.openForMaintenance(interfaceName, store.wireGuardPublicKeys())
+                        .read()
+                        .main()
+                        .listenPort();
+    }
+
+    private static List<String> collectWarnings(LocalNodeStore store, Netmap netmap, IdentityStore.Identity identity)
+            throws IOException {
+        List<String> messages = new ArrayList<>();
+        store.hostSettings()
+                .quarantineReason()
+                .ifPresent(reason -> messages.add("tunnels are down: this node is quarantined (" + reason + ")"));
+        store.hostSettings().filterError().ifPresent(messages::add);
+        String interfaceName = identity.interfaceName();
+        if (interfaceName != null) {
+            messages.addAll(0, warnings(netmap, interfaceName, LocalSubnets.attached()));
+            findRouteLeak(netmap, identity.node()).ifPresent(messages::add);
+        }
+        firewallConflicts(netmap, identity).stream()
+                .filter(conflict -> conflict.hook() == FirewallConflictDetector.Hook.FORWARD)
+                .forEach(conflict -> messages.add(conflict.text()));
+        return List.copyOf(messages);
+    }
+
+    private static @Nullable ExitNodeStatus exit(
+            LocalNodeStore store, Netmap netmap, ObservedWireGuardState actual, List<PeerStatus> peers)
+            throws IOException {
+        NodeId node = store.hostSettings().selectedExitNode();
+        if (node == null) {
+            return null;
+        }
+        Member member = netmap.member(node).orElse(null);
+        boolean unreachable =
+                peers.stream().anyMatch(peer -> peer.node().equals(node) && peer.path() == TunnelPath.UNREACHABLE);
+        ObservedPeerState entry = member == null || unreachable
+                ? null
+                : actual.main().peers().get(member.keys().main());
+        Set<Prefix> allowedIps = entry == null ? Set.of() : entry.allowedIps();
+        List<Prefix> defaultRoutes =
+                allowedIps.stream().filter(prefix -> prefix.length() == 0).toList();
+        return new ExitNodeStatus(node, member == null ? null : member.name(), defaultRoutes);
+    }
+
+    /** Returns a one-line warning if packets to other nodes bypass the overlay. */
+    public static Optional<String> findRouteLeak(Netmap netmap, NodeId self) {
+        return LocalSubnets.findRouteLeak(netmap, self);
+    }
+
+    /** Finds the host firewall rules that block overlay traffic. Both incoming and forwarded traffic count. */
+    public static List<FirewallConflictDetector.Conflict> firewallConflicts(
+            Netmap netmap, IdentityStore.Identity identity) {
+        String name = identity.interfaceName();
+        if (name == null) {
+            return List.of();
+        }
+        Member self = netmap.member(identity.node()).orElse(null);
+        boolean forwards = self != null
+                && !DesiredTunnelStateFactory.forwarding(netmap, self).isEmpty();
+        Set<String> interfaces = self != null && self.isGateway()
+                ? WireGuardBackendFactory.allInterfaces(name)
+                : WireGuardBackendFactory.interfaceNames(name);
+        return FirewallConflictDetector.find(interfaces).stream()
+                .filter(conflict -> forwards || conflict.hook() == FirewallConflictDetector.Hook.INPUT)
+                .toList();
+    }
+
+    public static List<String> warnings(
+            Netmap netmap, String interfaceName, List<LocalSubnets.AttachedAddress> addresses) {
+        return LocalSubnets.conflicts(netmap, addresses, WireGuardBackendFactory.allInterfaces(interfaceName)).stream()
+                .map(LocalSubnets.PoolOverlap::text)
+                .toList();
+    }
+
+    /** Returns the node's stored netmap, or throws if it is missing or cannot be verified. */
+    public static Netmap netmap(LocalNodeStore store, IdentityStore.Identity identity) throws IOException {
+        SignedNetmap stored = store.netmapFile()
+                .read()
+                .orElseThrow(() -> new IOException("this node has not received its network configuration yet;"
+                        + " start it with 'fabric peer run' if it is stopped, or run 'fabric node approve'"
+                        + " if it is pending approval"));
+        try {
+            return verify(store, identity, stored);
+        } catch (CryptoException e) {
+            throw new IOException("cannot verify the stored netmap; run the agent to fetch a new one", e);
+        }
+    }
+
+    static Netmap verify(LocalNodeStore store, IdentityStore.Identity identity, SignedNetmap stored) {
+        var verifier =
+                new NetmapVerifier(identity.cluster(), store.identityStore()::trustedCas, InstantSource.system());
+        return verifier.restore(stored).verified().netmap();
+    }
+
+    /** Returns a copy that lists the given warning first. */
+    public LocalNodeStatus withWarning(String warning) {
+        List<String> all = Stream.concat(Stream.of(warning), warnings.stream()).toList();
+        return new LocalNodeStatus(
+                cluster,
+                node,
+                name,
+                role,
+                addresses,
+                revision,
+                interfaceName,
+                backend,
+                up,
+                peers,
+                exit,
+                all,
+                denied,
+                declinedRoutes,
+                unusableRoutes);
+    }
+}

@@ -1,0 +1,161 @@
+package io.wgfabric.agent.internal;
+
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.protocol.internal.crypto.KeyPairs;
+import io.wgfabric.protocol.internal.crypto.TrustBundle;
+import io.wgfabric.protocol.internal.netmap.SignedNetmap;
+import io.wgfabric.protocol.internal.storage.IdentityStore;
+import io.wgfabric.protocol.internal.storage.NodeDataDirectory;
+import io.wgfabric.protocol.internal.storage.NodeDataFileName;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.KeyPair;
+import java.security.PrivateKey;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A node's files on disk: its identity, WireGuard keys and netmap. A join writes them in a crash-safe order. {@code
+ * node.json} is written last, so its presence marks the node as joined. The join methods are not thread-safe.
+ */
+public final class LocalNodeStore {
+    /** @param token the SHA-256 hash of the token used for the attempt */
+    private record PendingJoin(RequestId request, String token) {}
+
+    private final NodeDataDirectory directory;
+    private final IdentityStore identityStore;
+    private final WireGuardKeyStore keyStore;
+    private final NetmapCacheFile netmapFile;
+    private final HostSettingsStore hostSettings;
+
+    public LocalNodeStore(Path directory) {
+        this(new IdentityStore(directory));
+    }
+
+    public LocalNodeStore(IdentityStore identityStore) {
+        this.identityStore = identityStore;
+        directory = identityStore.directory();
+        keyStore = new WireGuardKeyStore(directory);
+        netmapFile = new NetmapCacheFile(directory);
+        hostSettings = new HostSettingsStore(directory);
+    }
+
+    public Path directory() {
+        return directory.path();
+    }
+
+    NodeDataDirectory files() {
+        return directory;
+    }
+
+    public IdentityStore identityStore() {
+        return identityStore;
+    }
+
+    WireGuardKeyStore keyStore() {
+        return keyStore;
+    }
+
+    public NetmapCacheFile netmapFile() {
+        return netmapFile;
+    }
+
+    public HostSettingsStore hostSettings() {
+        return hostSettings;
+    }
+
+    public boolean hasJoined() {
+        return identityStore.hasJoined();
+    }
+
+    public IdentityStore.Identity identity() throws IOException {
+        return identityStore.identity();
+    }
+
+    public NodePublicKeys publicKeys() throws IOException {
+        return keyStore.keys().publicKeys();
+    }
+
+    Set<PublicKey> wireGuardPublicKeys() throws IOException {
+        return keyStore.keys().allPublic();
+    }
+
+    boolean isJoining() {
+        return directory.exists(NodeDataFileName.PENDING_JOIN);
+    }
+
+    /** Fails if a join would overwrite another program's key or certificate, whose file names are common. */
+    void requireNoForeignKeys() throws IOException {
+        for (var file :
+                List.of(NodeDataFileName.TLS_KEY, NodeDataFileName.TLS_PUBLIC_KEY, NodeDataFileName.TLS_CERTIFICATE)) {
+            if (directory.exists(file) && !directory.exists(NodeDataFileName.WIREGUARD_KEYS)) {
+                throw new IOException("joining would overwrite " + directory.resolve(file)
+                        + "; give the node a data directory of its own");
+            }
+        }
+    }
+
+    /** Generates the keys and the request ID for a join. Reuses those of an interrupted attempt with the same token. */
+    public RequestId beginJoin(String tokenHash) throws IOException {
+        directory.create();
+        if (isJoining()
+                && directory.exists(NodeDataFileName.WIREGUARD_KEYS)
+                && directory.exists(NodeDataFileName.TLS_PUBLIC_KEY)) {
+            PendingJoin previous = directory.read(NodeDataFileName.PENDING_JOIN, PendingJoin.class);
+            if (previous.token().equals(tokenHash)) {
+                return previous.request();
+            }
+        }
+        // An old request must not be retried with new keys, and state from a previous membership must not carry over.
+        directory.clear();
+        createKeys();
+        KeyPair tls = KeyPairs.generateP256();
+        identityStore.saveTlsKey(tls.getPrivate());
+        directory.writeBytes(NodeDataFileName.TLS_PUBLIC_KEY, tls.getPublic().getEncoded());
+        PendingJoin pending = new PendingJoin(new RequestId(UUID.randomUUID().toString()), tokenHash);
+        directory.write(NodeDataFileName.PENDING_JOIN, pending);
+        return pending.request();
+    }
+
+    /** Returns the TLS key pair of the pending join. A retry must present the same keys. */
+    KeyPair pendingTlsKeys() throws IOException {
+        return new KeyPair(
+                KeyPairs.decodePublic("EC", directory.readBytes(NodeDataFileName.TLS_PUBLIC_KEY)),
+                identityStore.tlsKey());
+    }
+
+    /** Generates and stores the node's WireGuard keys. */
+    public NodePublicKeys createKeys() throws IOException {
+        directory.create();
+        WireGuardKeys keys = WireGuardKeys.generate();
+        keyStore.saveKeys(keys);
+        return keys.publicKeys();
+    }
+
+    /** Stores the result of a successful join. The netmap is null while the node awaits approval. */
+    public void completeJoin(
+            IdentityStore.Identity identity,
+            PrivateKey tlsKey,
+            Bytes certificate,
+            TrustBundle trustBundle,
+            @Nullable SignedNetmap netmap)
+            throws IOException {
+        identityStore.saveTlsKey(tlsKey);
+        identityStore.saveCertificate(certificate);
+        identityStore.saveTrustBundle(trustBundle);
+        if (netmap != null) {
+            netmapFile.write(netmap);
+        }
+        identityStore.saveIdentity(identity);
+        directory.delete(NodeDataFileName.PENDING_JOIN);
+    }
+
+    public void erase() throws IOException {
+        directory.erase();
+    }
+}

@@ -1,0 +1,141 @@
+package io.wgfabric.agent.internal;
+
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.protocol.internal.netmap.SignedNetmap;
+import io.wgfabric.protocol.internal.netmap.VerifiedNetmap;
+import io.wgfabric.protocol.internal.storage.NodeDataDirectory;
+import io.wgfabric.protocol.internal.storage.NodeDataFileName;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.StandardOpenOption;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The node's stored netmap. The file has the full netmap on its first line and one delta on each further line. An
+ * unterminated last line is the result of a crash and is ignored. Thread-safe.
+ */
+public final class NetmapCacheFile {
+    /** Smaller netmaps are counted as this many bytes. This avoids frequent rewrites of small files. */
+    private static final long MIN_BASE_BYTES = 16 << 10;
+
+    private final NodeDataDirectory directory;
+    private Map<SignedNetmap, VerifiedNetmap> verifiedAtJoin = Map.of();
+
+    // The lengths in bytes of the file's first line and of its verified part, or 0 if unknown.
+    private long baseLength;
+
+    private long validLength;
+
+    NetmapCacheFile(NodeDataDirectory directory) {
+        this.directory = directory;
+    }
+
+    /** Returns the latest verified netmap, or empty if there is none. */
+    public Optional<SignedNetmap> read() throws IOException {
+        String text;
+        try {
+            text = new String(directory.readBytes(NodeDataFileName.NETMAP), StandardCharsets.UTF_8);
+        } catch (NoSuchFileException e) {
+            return Optional.empty();
+        }
+        int end = text.indexOf('\n');
+        if (end < 0) {
+            // The file is truncated. Verification rejects an empty netmap.
+            return Optional.of(SignedNetmap.of(""));
+        }
+        String completeLines = text.substring(end + 1, text.lastIndexOf('\n') + 1);
+        return Optional.of(
+                new SignedNetmap(text.substring(0, end), completeLines.lines().toList()));
+    }
+
+    Optional<Instant> modifiedAt() throws IOException {
+        try {
+            return Optional.of(Files.getLastModifiedTime(directory.resolve(NodeDataFileName.NETMAP))
+                    .toInstant());
+        } catch (NoSuchFileException e) {
+            return Optional.empty();
+        }
+    }
+
+    /**
+     * Stores a netmap and its version. The version has its own file, so that a corrupt netmap cannot enable a rollback.
+     */
+    synchronized void save(SignedNetmap netmap, StateVersion version) throws IOException {
+        write(netmap);
+        directory.write(NodeDataFileName.LATEST_VERSION, version);
+    }
+
+    /** Writes a netmap to disk. Unlike {@link #save}, it does not update the version file that prevents rollbacks. */
+    public synchronized void write(SignedNetmap netmap) throws IOException {
+        directory.writeBytes(NodeDataFileName.NETMAP, serialize(netmap));
+        markValidPrefix(netmap);
+    }
+
+    /**
+     * Records the length of the valid data in the netmap file. That is the serialized size of the given netmap. The
+     * next delta overwrites anything after it.
+     */
+    synchronized void markValidPrefix(SignedNetmap netmap) {
+        baseLength = netmap.base().length() + 1L;
+        validLength = serialize(netmap).length;
+    }
+
+    private static byte[] serialize(SignedNetmap netmap) {
+        StringBuilder text = new StringBuilder(netmap.base()).append('\n');
+        netmap.deltas().forEach(delta -> text.append(delta).append('\n'));
+        return text.toString().getBytes(StandardCharsets.UTF_8);
+    }
+
+    /** Appends an incremental netmap update to the file and syncs it to disk. */
+    synchronized void appendDelta(String line) throws IOException {
+        if (validLength == 0) {
+            throw new IOException("cannot save an incremental netmap update: no full netmap is stored on disk yet");
+        }
+        ByteBuffer bytes = ByteBuffer.wrap((line + "\n").getBytes(StandardCharsets.UTF_8));
+        try (FileChannel file = FileChannel.open(
+                directory.resolve(NodeDataFileName.NETMAP), StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS)) {
+            file.truncate(validLength);
+            file.position(validLength);
+            while (bytes.hasRemaining()) {
+                file.write(bytes);
+            }
+            file.force(true);
+        } catch (IOException e) {
+            throw new IOException(
+                    "cannot write " + directory.resolve(NodeDataFileName.NETMAP) + ": " + e.getMessage(), e);
+        }
+        validLength += bytes.limit();
+    }
+
+    /** Caches the netmap that was verified during the join. An agent in this process then need not verify it again. */
+    synchronized void cacheVerified(SignedNetmap signed, VerifiedNetmap verified) {
+        verifiedAtJoin = Map.of(signed, verified);
+    }
+
+    synchronized Optional<VerifiedNetmap> pollVerified(SignedNetmap stored) {
+        Optional<VerifiedNetmap> verified = Optional.ofNullable(verifiedAtJoin.get(stored));
+        verifiedAtJoin = Map.of();
+        return verified;
+    }
+
+    /** Returns the total size of the deltas as a multiple of the full netmap's size. */
+    synchronized double deltaRatio() {
+        return baseLength == 0 ? 0 : (double) (validLength - baseLength) / Math.max(baseLength, MIN_BASE_BYTES);
+    }
+
+    /** Returns the latest netmap version that this node has ever accepted. */
+    StateVersion latestVersion() throws IOException {
+        StateVersion saved = directory.exists(NodeDataFileName.LATEST_VERSION)
+                ? directory.read(NodeDataFileName.LATEST_VERSION, StateVersion.class)
+                : StateVersion.NONE;
+        StateVersion claimed = read().map(SignedNetmap::unverifiedVersion).orElse(StateVersion.NONE);
+        return saved.isBefore(claimed) ? claimed : saved;
+    }
+}

@@ -1,0 +1,233 @@
+package io.wgfabric.agent.internal;
+
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.protocol.internal.client.ControlPlaneClient;
+import io.wgfabric.protocol.internal.client.NetmapStreamClient;
+import io.wgfabric.protocol.internal.crypto.CryptoException;
+import io.wgfabric.protocol.internal.netmap.MissedNetmapDeltaException;
+import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.NetmapVerifier;
+import io.wgfabric.protocol.internal.netmap.SignedNetmap;
+import io.wgfabric.protocol.internal.netmap.VerifiedNetmap;
+import io.wgfabric.protocol.internal.storage.IdentityStore;
+import io.wgfabric.protocol.internal.wire.ApiProblemType;
+import io.wgfabric.protocol.internal.wire.ProbeMessages.ProbeInstruction;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Receives netmaps and this node's membership status from the managers. Readable from any thread. */
+final class NetmapReceiver implements AutoCloseable {
+    private static final Logger LOGGER = System.getLogger(NetmapReceiver.class.getName());
+
+    private final NodeId node;
+    private final IdentityStore.Identity identity;
+    private final VerifiedNetmapStore netmapStore;
+    private final ControlPlaneClient client;
+    private final CertificateRenewer renewer;
+    private final Runnable onChange;
+    private final NetmapStreamClient watch;
+
+    private volatile @Nullable Netmap netmap;
+    private volatile @Nullable String removalReason;
+    private volatile @Nullable String quarantineReason;
+    private volatile boolean awaitingApproval;
+    private volatile Runnable onStream = () -> {};
+    private volatile Consumer<ProbeInstruction> probeListener = instruction -> {};
+
+    /** @param onChange called when the netmap changes, or the node is quarantined or removed */
+    NetmapReceiver(
+            IdentityStore.Identity identity,
+            VerifiedNetmapStore netmapStore,
+            ControlPlaneClient client,
+            CertificateRenewer renewer,
+            Runnable onChange) {
+        this.identity = identity;
+        node = identity.node();
+        this.netmapStore = netmapStore;
+        this.client = client;
+        this.renewer = renewer;
+        this.onChange = onChange;
+        watch = new NetmapStreamClient(client, new WatchListener());
+    }
+
+    /** Loads the stored netmap. Its managers are tried after the preferred ones, which may no longer exist. */
+    void restore(SignedNetmap stored, List<String> preferredManagers) {
+        try {
+            NetmapVerifier.RestoreResult result = netmapStore.restore(stored);
+            if (result.error() != null) {
+                String message = "A stored netmap update is corrupt; using the last valid netmap: {0}";
+                LOGGER.log(Level.WARNING, message, result.error());
+            }
+            Netmap restored = result.verified().netmap();
+            netmap = restored;
+            Set<String> managers = new LinkedHashSet<>(preferredManagers);
+            managers.addAll(restored.managerApis());
+            client.setManagers(List.copyOf(managers));
+            client.setOverlayAddresses(NodeClientFactory.overlayApis(identity, restored));
+        } catch (CryptoException e) {
+            LOGGER.log(Level.ERROR, "Ignoring the stored netmap and waiting for a manager: {0}", e.getMessage());
+        }
+    }
+
+    void start() {
+        watch.start();
+    }
+
+    /**
+     * Reopens the netmap stream on a new connection. Call this after the client certificate or an address has changed.
+     */
+    void reopen() {
+        watch.reopen();
+    }
+
+    @Override
+    public void close() {
+        watch.close();
+    }
+
+    @Nullable Netmap netmap() {
+        return netmap;
+    }
+
+    Netmap.@Nullable Member self() {
+        Netmap current = netmap;
+        return current == null ? null : current.member(node).orElse(null);
+    }
+
+    @Nullable VerifiedNetmap verified() {
+        return netmapStore.current();
+    }
+
+    long rejectedCount() {
+        return netmapStore.rejectedCount();
+    }
+
+    long streamCount() {
+        return watch.streamCount();
+    }
+
+    /** Returns the ID of the open netmap stream. IDs count up from 1; 0 means that none is open. */
+    long currentStream() {
+        return watch.currentStream();
+    }
+
+    void onStream(Runnable listener) {
+        onStream = listener;
+    }
+
+    void setProbeListener(Consumer<ProbeInstruction> listener) {
+        probeListener = listener;
+    }
+
+    boolean isQuarantined() {
+        return quarantineReason != null;
+    }
+
+    @Nullable String quarantineReason() {
+        return quarantineReason;
+    }
+
+    @Nullable String removalReason() {
+        return removalReason;
+    }
+
+    private interface NetmapUpdate {
+        Netmap apply() throws IOException;
+    }
+
+    /** Makes a verified netmap the current one, if it contains this node. */
+    private void accept(Netmap received) {
+        if (received.member(node).isEmpty()) {
+            return;
+        }
+        netmap = received;
+        if (awaitingApproval) {
+            LOGGER.log(Level.INFO, "Node was approved");
+            awaitingApproval = false;
+        }
+        quarantineReason = null;
+        client.setManagers(received.managerApis());
+        client.setOverlayAddresses(NodeClientFactory.overlayApis(identity, received));
+        onChange.run();
+    }
+
+    private final class WatchListener implements NetmapStreamClient.Listener {
+        @Override
+        public String query() {
+            return netmapStore.watchQuery(isQuarantined() || awaitingApproval);
+        }
+
+        @Override
+        public void onOpen() {
+            onStream.run();
+        }
+
+        @Override
+        public boolean onNetmap(SignedNetmap signed) {
+            return tryApply(() -> netmapStore.accept(signed));
+        }
+
+        @Override
+        public boolean onDelta(String line) {
+            return tryApply(() -> netmapStore.acceptDelta(line)) && !netmapStore.needsFull();
+        }
+
+        /** Applies a netmap update. Returns whether the netmap stream is still usable. */
+        private boolean tryApply(NetmapUpdate update) {
+            try {
+                accept(update.apply());
+                return true;
+            } catch (MissedNetmapDeltaException e) {
+                LOGGER.log(Level.INFO, "Requesting a full netmap: {0}", e.getMessage());
+            } catch (CryptoException e) {
+                LOGGER.log(
+                        Level.WARNING, "Ignoring an invalid network configuration from a manager: {0}", e.getMessage());
+                client.demoteStreamManager();
+            } catch (IOException e) {
+                LOGGER.log(Level.ERROR, e.getMessage());
+            }
+            return false;
+        }
+
+        @Override
+        public void onProbe(ProbeInstruction instruction) {
+            probeListener.accept(instruction);
+        }
+
+        @Override
+        public void onPending(String message) {
+            if (!awaitingApproval) {
+                LOGGER.log(Level.WARNING, "Waiting for approval; the agent will continue automatically: {0}", message);
+                awaitingApproval = true;
+            }
+        }
+
+        @Override
+        public boolean onRejected(String slug, String message, StateVersion asOf) {
+            if (asOf.isBefore(netmapStore.latestVersion())) {
+                LOGGER.log(
+                        Level.INFO, "Ignoring an error from a manager whose cluster state is outdated: {0}", message);
+                return false;
+            }
+            if (slug.equals(ApiProblemType.NODE_REMOVED.slug())) {
+                removalReason = NetmapStreamClient.exclusionReason(message);
+                onChange.run();
+            } else if (slug.equals(ApiProblemType.NODE_QUARANTINED.slug()) && !isQuarantined()) {
+                String reason = NetmapStreamClient.exclusionReason(message);
+                LOGGER.log(Level.WARNING, "Node is quarantined ({0}); deleting its interfaces", reason);
+                quarantineReason = reason;
+                onChange.run();
+            } else if (slug.equals(ApiProblemType.CERTIFICATE_EXPIRED.slug())) {
+                renewer.markExpired();
+            }
+            return slug.equals(ApiProblemType.NODE_QUARANTINED.slug());
+        }
+    }
+}

@@ -1,0 +1,72 @@
+package io.wgfabric.agent.internal;
+
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.protocol.internal.client.ControlPlaneClient;
+import io.wgfabric.protocol.internal.client.HttpClientPool;
+import io.wgfabric.protocol.internal.client.ProxySettings;
+import io.wgfabric.protocol.internal.crypto.ClusterTrustManager;
+import io.wgfabric.protocol.internal.crypto.CryptoException;
+import io.wgfabric.protocol.internal.crypto.ReloadableKeyManager;
+import io.wgfabric.protocol.internal.crypto.TlsContexts;
+import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.SignedNetmap;
+import io.wgfabric.protocol.internal.storage.IdentityStore;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.List;
+import javax.net.ssl.SSLContext;
+
+/** Creates manager API clients that authenticate with the node's certificate. */
+public final class NodeClientFactory {
+    private NodeClientFactory() {}
+
+    /**
+     * Creates an API client for the cluster's managers. Their addresses come from the stored netmap, or else from the
+     * list recorded when the node joined.
+     */
+    public static ControlPlaneClient of(LocalNodeStore store) throws IOException {
+        IdentityStore.Identity identity = store.identity();
+        ControlPlaneClient client = of(store, identity.managers());
+        try {
+            SignedNetmap stored = store.netmapFile().read().orElse(SignedNetmap.of(""));
+            Netmap netmap = LocalNodeStatus.verify(store, identity, stored);
+            client.setManagers(netmap.managerApis());
+            client.setOverlayAddresses(overlayApis(identity, netmap));
+        } catch (CryptoException e) {
+            // Keep the managers recorded at join time.
+        }
+        return client;
+    }
+
+    /** Returns a client that connects to the given managers ({@code HOST:PORT}) with the node's certificate. */
+    public static ControlPlaneClient of(LocalNodeStore store, List<String> managers) throws IOException {
+        ReloadableKeyManager keyManager = keyManager(store.identityStore());
+        ClusterTrustManager trust = trustManager(store.identityStore());
+        ProxySettings proxies = ProxySettings.forRole(store.identity().role());
+        return new ControlPlaneClient(
+                new HttpClientPool(() -> TlsContexts.context(keyManager, trust), proxies), managers, null);
+    }
+
+    /** Returns the managers' overlay addresses, unless the operating system has no route to them. */
+    static List<String> overlayApis(IdentityStore.Identity identity, Netmap netmap) {
+        return identity.runsInUserspace() ? List.of() : netmap.managerOverlayApis();
+    }
+
+    /** Returns a TLS context that presents the node's current certificate and trusts the cluster's managers. */
+    static SSLContext tlsContext(IdentityStore store) throws IOException {
+        return TlsContexts.context(keyManager(store), trustManager(store));
+    }
+
+    private static ReloadableKeyManager keyManager(IdentityStore store) throws IOException {
+        return new ReloadableKeyManager(store.tlsKey(), store.certificate(), store.trustBundle());
+    }
+
+    /** Returns a trust manager that accepts only managers of the node's cluster. */
+    public static ClusterTrustManager trustManager(IdentityStore store) throws IOException {
+        return new ClusterTrustManager(
+                store::trustedCas,
+                store.identity().cluster(),
+                node -> node.role() == NodeRole.MGMT,
+                InstantSource.system());
+    }
+}

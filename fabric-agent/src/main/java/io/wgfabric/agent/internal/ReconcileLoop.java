@@ -1,0 +1,554 @@
+package io.wgfabric.agent.internal;
+
+import io.wgfabric.agent.internal.ChangedPeerTracker.PeerSubset;
+import io.wgfabric.agent.internal.dns.DnsConfigurator;
+import io.wgfabric.agent.internal.firewall.PacketFilterStatus;
+import io.wgfabric.agent.internal.heartbeat.HealthFile;
+import io.wgfabric.agent.internal.heartbeat.ReconcileStatus;
+import io.wgfabric.agent.internal.host.HostNetwork;
+import io.wgfabric.agent.internal.metrics.PeerStats;
+import io.wgfabric.agent.internal.paths.PathReport;
+import io.wgfabric.agent.internal.paths.PathSelector;
+import io.wgfabric.agent.internal.system.AgentClock;
+import io.wgfabric.agent.internal.underlay.ImportedServerDetector;
+import io.wgfabric.agent.internal.underlay.InterfaceSnapshot;
+import io.wgfabric.agent.internal.underlay.LocalNetworkMonitor;
+import io.wgfabric.agent.internal.underlay.MtuCalculator;
+import io.wgfabric.agent.internal.underlay.RoamingDetector;
+import io.wgfabric.agent.internal.wireguard.DesiredWireGuardState;
+import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
+import io.wgfabric.agent.internal.wireguard.ReconcilePlan;
+import io.wgfabric.agent.internal.wireguard.Reconciler;
+import io.wgfabric.agent.internal.wireguard.RouteConfig;
+import io.wgfabric.agent.internal.wireguard.WireGuardBackend;
+import io.wgfabric.agent.internal.wireguard.WireGuardChange.PeerChange;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.protocol.internal.Timing;
+import io.wgfabric.protocol.internal.client.ControlPlaneClient;
+import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import io.wgfabric.protocol.internal.peering.PeerPath;
+import io.wgfabric.protocol.internal.storage.IdentityStore;
+import io.wgfabric.protocol.internal.system.NetworkConfigException;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reconciles the WireGuard interfaces and the host with the netmap. Every pass has four steps: {@link #observe},
+ * {@link #plan}, {@link #apply} and {@link #report}. {@link ChangedPeerTracker} decides whether a pass is full or
+ * incremental, and {@link ReconcileScheduler} decides when it runs.
+ *
+ * <p>Confined to the reconcile thread unless a method states otherwise.
+ */
+final class ReconcileLoop {
+    private static final Logger LOGGER = System.getLogger(ReconcileLoop.class.getName());
+
+    /** The input of one reconcile pass. It covers the peers in {@code subset}, or all peers if that is null. */
+    private record Pass(
+            Netmap netmap, Member self, @Nullable PeerSubset subset, ObservedWireGuardState actual, Instant now) {
+        boolean isFull() {
+            return subset == null;
+        }
+    }
+
+    private final LocalNodeStore store;
+    private final IdentityStore.Identity identity;
+    private final ControlPlaneClient client;
+    private final NetmapReceiver receiver;
+    private final StatusReporter reporter;
+    private final KeyRotator rotator;
+    private final WireGuardBackend tunnel;
+    private final HostNetwork host;
+    private final AgentlessDeviceGateway gateway;
+    private final LocalNetworkMonitor networks;
+    private final RouteConfigFactory routing;
+    private final ReconcileScheduler scheduler;
+    private final AgentClock clock;
+
+    private final ChangedPeerTracker scope;
+    private final PresharedKeyCache pskCache;
+    private final PathCoordinator coordinator;
+    private final PathSelector paths;
+    private final ImportedServerDetector importedServer;
+    private final RoamingDetector roaming = new RoamingDetector();
+    private final Optional<HealthFile> healthFile = HealthFile.fromEnvironment();
+
+    private volatile String lastRoutingError = "";
+
+    /** Why the last pass did not leave a configured tunnel; null if it did. */
+    private volatile @Nullable String passFailure = "the tunnel has not been configured yet";
+
+    /** Whether the last full pass, which alone updates the tunnel reports, found all paths idle. */
+    private boolean reportedIdle;
+    /** Whether a netmap has listed the ports with which the agent started. */
+    private boolean portsPublished;
+
+    /** The cached state of the WireGuard interfaces, excluding peers; null if it must be read again. */
+    private @Nullable ObservedWireGuardState cachedLinks;
+
+    private volatile @Nullable InterfaceSnapshot snapshot;
+    private volatile CompletableFuture<@Nullable Void> nextPass = new CompletableFuture<>();
+
+    ReconcileLoop(
+            LocalNodeStore store,
+            IdentityStore.Identity identity,
+            ControlPlaneClient client,
+            NetmapReceiver receiver,
+            StatusReporter reporter,
+            KeyRotator rotator,
+            WireGuardBackend tunnel,
+            HostNetwork host,
+            AgentlessDeviceGateway gateway,
+            LocalNetworkMonitor networks,
+            RouteConfigFactory routing,
+            PathCoordinator coordinator,
+            ReconcileScheduler scheduler,
+            ScheduledExecutorService reportExecutor,
+            AgentClock clock) {
+        this.store = store;
+        this.identity = identity;
+        this.client = client;
+        this.receiver = receiver;
+        this.reporter = reporter;
+        this.rotator = rotator;
+        this.tunnel = tunnel;
+        this.host = host;
+        this.gateway = gateway;
+        this.networks = networks;
+        this.routing = routing;
+        this.scheduler = scheduler;
+        this.clock = clock;
+        scope = new ChangedPeerTracker(() -> tunnel.counters()
+                .map(packets -> new ChangedPeerTracker.ActivityCounters(
+                        packets, store.hostSettings().settingsVersion() + DnsConfigurator.resolverVersion())));
+        importedServer = new ImportedServerDetector(identity.interfaceName());
+        this.coordinator = coordinator;
+        paths = coordinator.selector();
+        pskCache = new PresharedKeyCache(store, client, identity.node(), reportExecutor, this::requestFullPass);
+    }
+
+    void watchForChanges() {
+        tunnel.onChange(this::onLinkChange);
+        host.onChange(this::onLinkChange);
+        gateway.onKeys(this::requestFullPass);
+        coordinator.onFullPassNeeded(this::requestFullPass);
+    }
+
+    /** Reconciles all peers as soon as possible. Thread-safe. */
+    void requestFullPass() {
+        scope.requestFullPass();
+        scheduler.wake();
+    }
+
+    /** Like {@link #requestFullPass}, but the result completes once the pass has run. */
+    CompletableFuture<@Nullable Void> nextFullPass() {
+        scope.requestFullPass();
+        CompletableFuture<@Nullable Void> pass = nextPass.copy();
+        scheduler.wake();
+        return pass;
+    }
+
+    private void onLinkChange() {
+        scope.requestFullPass();
+        scheduler.wakeSoon();
+    }
+
+    /** Returns the last complete observation of the interfaces, or null before the first. Thread-safe. */
+    @Nullable InterfaceSnapshot snapshot() {
+        return snapshot;
+    }
+
+    /** Returns why this node cannot pass traffic, or null if it can. Unreachable managers are not a reason. Thread-safe. */
+    @Nullable String trafficProblem() {
+        if (passFailure != null) {
+            return passFailure;
+        }
+        return lastRoutingError.isEmpty() ? reporter.health().failure() : lastRoutingError;
+    }
+
+    /** Runs one reconcile pass and waits until the next one is due. */
+    void reconcileAndWait() throws InterruptedException {
+        scheduler.startPass();
+        CompletableFuture<@Nullable Void> pass = nextPass;
+        nextPass = new CompletableFuture<>();
+        Duration delay = reconcile();
+        pass.complete(null);
+        healthFile.ifPresent(file -> file.update(trafficProblem(), clock.instant()));
+        Member self = receiver.self();
+        boolean isGateway = self != null && self.isGateway();
+        scheduler.await(isGateway ? ReconcileScheduler.min(delay, Timing.FAILOVER_HEARTBEAT_INTERVAL) : delay);
+    }
+
+    /** Runs one reconcile pass and returns the delay before the next one. A failure is logged and retried. */
+    Duration reconcile() {
+        Netmap netmap = receiver.netmap();
+        try {
+            store.hostSettings().saveQuarantineReason(receiver.quarantineReason());
+            if (receiver.isQuarantined()) {
+                passFailure = "the node is quarantined or pending approval";
+                deleteInterfaces();
+                scope.requestFullPass();
+                return ReconcileScheduler.RESYNC_INTERVAL;
+            }
+            Member self = netmap == null ? null : netmap.member(identity.node()).orElse(null);
+            if (netmap == null || self == null) {
+                passFailure = "the node has not received its configuration";
+                return ReconcileScheduler.RESYNC_INTERVAL;
+            }
+            self = withLocalPorts(self);
+            gateway.syncKeys(netmap, self);
+            netmap = importedServer.restrict(netmap);
+            PeerSubset subset = scope.next(
+                    netmap, self, coordinator.takeUnsettled(netmap), paths.isIdle() && reportedIdle, clock.nanoTime());
+            if (subset != null && subset.idle()) {
+                coordinator.reportRelayChange(clock.instant());
+                // Another program may have rewritten the hosts file.
+                host.updateNames(netmap);
+                scope.markConverged(netmap);
+                return scope.untilResync(clock.nanoTime());
+            }
+            Pass pass = observe(netmap, self, subset);
+            DesiredWireGuardState desired = desiredState(pass);
+            ReconcilePlan plan = plan(pass, desired);
+            if (!apply(pass, desired, plan)) {
+                passFailure = "the access policy cannot be enforced";
+                reporter.report(ReconcileStatus.withoutTunnels(netmap.stateVersion(), pass.now()), false);
+                return ReconcileScheduler.RESYNC_INTERVAL;
+            }
+            passFailure = null;
+            boolean progressed = report(pass, plan);
+            return scheduleNext(pass, desired, plan, progressed);
+        } catch (NetworkConfigException | IOException e) {
+            LOGGER.log(Level.ERROR, e.getMessage());
+            passFailure = String.valueOf(e.getMessage());
+            if (e instanceof NetworkConfigException) {
+                reporter.health().onBackendFailure(passFailure);
+            }
+            return ReconcileScheduler.RETRY_DELAY;
+        } catch (RuntimeException e) {
+            // This is the only thread that reconciles the tunnels, so it must survive a failed pass.
+            LOGGER.log(Level.ERROR, "Failed to reconcile the interfaces; retrying", e);
+            passFailure = "the agent failed to reconcile the interfaces; see its log";
+            return ReconcileScheduler.RETRY_DELAY;
+        }
+    }
+
+    /** A userspace peer whose ports were taken starts on others, and must not need a manager to use them. */
+    private Member withLocalPorts(Member self) {
+        portsPublished |= self.endpoints().mainPort() == identity.mainPort()
+                && self.endpoints().sparePort() == identity.sparePort();
+        return identity.runsInUserspace() && !portsPublished
+                ? self.withPorts(identity.mainPort(), identity.sparePort())
+                : self;
+    }
+
+    /**
+     * Reads the current state of the WireGuard interfaces. Also selects the path to each peer in the subset, or to all
+     * peers if the subset is null.
+     */
+    private Pass observe(Netmap netmap, Member self, @Nullable PeerSubset subset) throws IOException {
+        Pass pass = subset == null ? observeAll(netmap, self) : observeSubset(netmap, self, subset);
+        if (pass.isFull()) {
+            InterfaceSnapshot observed = new InterfaceSnapshot(netmap, pass.actual(), pass.now());
+            snapshot = observed;
+            host.observe();
+            handleRoaming(observed);
+        }
+        return pass;
+    }
+
+    private Pass observeAll(Netmap netmap, Member self) throws IOException {
+        ObservedWireGuardState actual = tunnel.read();
+        rotator.advance(self, actual);
+        pskCache.sync(netmap, self);
+        Pass pass = new Pass(netmap, self, null, actual, clock.instant());
+        coordinator.prepare(pathInput(pass));
+        paths.selectAll(pathInput(pass));
+        return pass;
+    }
+
+    /** Reads the WireGuard state of the given peers. Reads all peers if a change also affects others. */
+    private Pass observeSubset(Netmap netmap, Member self, PeerSubset subset) throws IOException {
+        List<Member> peers = subset.evaluated().members();
+        // New peers have no entries to read, and userspace WireGuard can only dump all peers at once.
+        boolean allNew = subset.removed().isEmpty()
+                && peers.stream().noneMatch(peer -> paths.selected().containsKey(peer.id()));
+        ObservedWireGuardState actual =
+                allNew && cachedLinks != null ? cachedLinks : tunnel.read(subset.keys(subset.evaluated()));
+        // A hub's allowed IPs include the addresses of the peers behind it.
+        boolean affectsHub = subset.removed().stream()
+                .anyMatch(member -> paths.selected().get(member.id()) instanceof PeerPath.ViaHub);
+        if (!actual.main().exists() || actual.spare().exists() || affectsHub) {
+            return observeAll(netmap, self);
+        }
+        pskCache.sync(netmap, self);
+        Set<NodeId> departed = subset.removed().stream()
+                .map(Member::id)
+                .filter(id -> netmap.member(id).isEmpty())
+                .collect(Collectors.toSet());
+        if (!departed.isEmpty()) {
+            paths.retain(id -> !departed.contains(id));
+        }
+        Pass pass = new Pass(netmap, self, subset, actual, clock.instant());
+        return paths.select(pathInput(pass), peers) ? observeAll(netmap, self) : pass;
+    }
+
+    private PathSelector.Input pathInput(Pass pass) {
+        WireGuardKeys keys = rotator.keys();
+        return new PathSelector.Input(
+                pass.netmap(),
+                pass.self(),
+                slot -> DesiredTunnelStateFactory.key(pass.self(), keys, slot),
+                pass.actual(),
+                pass.now());
+    }
+
+    /** Handles an IP address change of this host or a manager. */
+    private void handleRoaming(InterfaceSnapshot observed) {
+        if (roaming.update(networks.addresses(), observed.managerAddresses(), observed.takenAt())) {
+            tunnel.apply(RoamingDetector.resetEndpoints(observed.actual()));
+            coordinator.onAddressChange();
+            reporter.onAddressChange();
+        }
+        if (isAnnouncing(observed.takenAt())) {
+            coordinator.announce();
+        }
+    }
+
+    /** A peer's new address reaches the other nodes in the netmap. A manager's may be the netmap's only source. */
+    private boolean isAnnouncing(Instant now) {
+        return identity.role() == NodeRole.MGMT && roaming.isAnnouncing(now);
+    }
+
+    private DesiredWireGuardState desiredState(Pass pass) {
+        PeerSubset subset = pass.subset();
+        Member self = pass.self();
+        Netmap netmap = subset == null ? pass.netmap() : subset.reconciled();
+        NodeId exit = pass.isFull() ? routing.loadExitNode(self) : null;
+        Collection<Prefix> excluded =
+                pass.isFull() ? routing.loadExcludedRanges(netmap, self, networks.attached()) : List.of();
+        int mtu = MtuCalculator.mtu(netmap.mtu(), self.endpoints());
+        var context = new DesiredTunnelStateFactory.LocalContext(
+                paths.selected(), paths.hub(), mtu, excluded, exit, pskCache::get);
+        DesiredWireGuardState desired = DesiredTunnelStateFactory.of(netmap, self, rotator.keys(), context);
+        return pass.isFull() ? networks.restrictToSupported(desired) : networks.restrictAsBefore(desired);
+    }
+
+    /**
+     * Computes the changes to make to the WireGuard interfaces. An incremental pass changes only peers, because routes
+     * depend on all nodes.
+     */
+    private static ReconcilePlan plan(Pass pass, DesiredWireGuardState desired) {
+        PeerSubset subset = pass.subset();
+        if (subset == null) {
+            return Reconciler.reconcile(desired, pass.actual(), pass.now());
+        }
+        ReconcilePlan plan =
+                Reconciler.reconcile(desired, pass.actual().filterPeers(subset.keys(subset.reconciled())), pass.now());
+        return new ReconcilePlan(
+                plan.changes().stream().filter(PeerChange.class::isInstance).toList(), plan.pendingPeers());
+    }
+
+    /**
+     * Applies the planned network changes to this host. <strong>Security depends on this order.</strong> An incremental
+     * pass runs only steps 2 and 4, and then updates DNS. If only keys or paths have changed, it runs only step 4.
+     *
+     * <ol>
+     *   <li>Remove the devices that are no longer allowed, while the packet filter still has rules for them.
+     *   <li>Update the packet filter, so that no packet from a new peer arrives before its rules are in place. If
+     *       the access policy cannot be enforced, delete the interfaces and stop.
+     *   <li>For a new interface, install the leak guard and the routing rules. It receives packets immediately, and the
+     *       replies would otherwise leave unencrypted.
+     *   <li>Change the interfaces and their peers.
+     *   <li>Update the leak guard and the routing rules even if step 4 failed, or overlay packets would leave
+     *       unencrypted.
+     *   <li>Add devices, and configure forwarding, DNS and firewall exceptions.
+     * </ol>
+     *
+     * @return false if the interfaces were deleted
+     */
+    private boolean apply(Pass pass, DesiredWireGuardState desired, ReconcilePlan plan) throws IOException {
+        Netmap netmap = pass.netmap();
+        Member self = pass.self();
+        ObservedWireGuardState actual = pass.actual();
+        if (pass.isFull()) {
+            if (!plan.changes().isEmpty()) {
+                scheduler.markUrgent();
+            }
+            gateway.removeStalePeers(netmap, self);
+        }
+        PeerSubset subset = pass.subset();
+        if (subset != null && !subset.affectsHost()) {
+            tunnel.apply(plan.changes());
+            paths.commit();
+            return true;
+        }
+        PacketFilterStatus filter = host.applyPacketFilter(netmap, self);
+        reporter.setFilterStatus(filter);
+        if (filter.blocksTunnel()) {
+            deleteInterfaces();
+            if (pass.isFull()) {
+                applyLeakGuardAndRoutes(routeConfig(pass, desired));
+            }
+            return false;
+        }
+        if (!pass.isFull()) {
+            tunnel.apply(plan.changes());
+            paths.commit();
+            host.updateNames(netmap);
+            return true;
+        }
+        RouteConfig routeConfig = routeConfig(pass, desired);
+        if (actual.main().publicKey() == null) {
+            applyLeakGuardAndRoutes(routeConfig);
+        }
+        boolean linksUnchanged =
+                !actual.spare().exists() && plan.changes().stream().allMatch(PeerChange.class::isInstance);
+        cachedLinks = linksUnchanged ? actual.filterPeers(Set.of()) : null;
+        if (plan.changes().stream().allMatch(change -> change.slot() == ObservedWireGuardState.SPARE)) {
+            // If these changes fail, a key rotation stalls, but the main interface still carries traffic.
+            reporter.health().onBackendSuccess();
+        }
+        try {
+            tunnel.apply(plan.changes());
+            paths.commit();
+            reporter.health().onBackendSuccess();
+        } finally {
+            applyLeakGuardAndRoutes(routeConfig);
+        }
+
+        gateway.reconcile(netmap, self, desired.mtu(), networks);
+        host.reconcile(netmap, self, networks.hasHostInterface());
+        return true;
+    }
+
+    private void deleteInterfaces() throws IOException {
+        coordinator.suspend();
+        tunnel.tearDown();
+        gateway.tearDown();
+    }
+
+    private RouteConfig routeConfig(Pass pass, DesiredWireGuardState desired) {
+        return routing.create(
+                pass.netmap(),
+                pass.self(),
+                desired,
+                networks.physicalNetworks(),
+                coordinator.agentPorts(),
+                client.managers());
+    }
+
+    /** Configures routing so that overlay traffic uses only the tunnels. A failure is logged once, not thrown. */
+    private void applyLeakGuardAndRoutes(RouteConfig routeConfig) {
+        host.applyLeakGuard(routeConfig);
+        try {
+            tunnel.applyRouting(routeConfig);
+            lastRoutingError = "";
+        } catch (NetworkConfigException e) {
+            String error = String.valueOf(e.getMessage());
+            if (!error.equals(lastRoutingError)) {
+                LOGGER.log(Level.ERROR, error);
+            }
+            lastRoutingError = error;
+        }
+    }
+
+    /** Hands the reconciliation result to the {@link StatusReporter}. Returns whether the pass made progress. */
+    private boolean report(Pass pass, ReconcilePlan plan) {
+        Netmap netmap = pass.netmap();
+        boolean full = pass.isFull();
+        ReconcileStatus before = reporter.status();
+        PathReport connections = coordinator.report(pass.now());
+        PeerStats stats =
+                full ? PeerStats.of(netmap, paths.selected(), connections, pass.actual(), pass.now()) : before.stats();
+        reportedIdle = full ? paths.isIdle() : reportedIdle;
+        Instant observedAt = full ? pass.now() : before.observedAt();
+        ReconcileStatus after = before.after(netmap.stateVersion(), plan, stats, observedAt);
+        reporter.report(after, netmap.members().stream().anyMatch(Member::isMoving));
+        // A pair may have woken up after its other end reported that it had nothing to move.
+        boolean awaitsMove = plan.pendingPeers().stream().map(NodeId::new).anyMatch(paths::isResponsive);
+        if (full && plan.changes().isEmpty() && !awaitsMove) {
+            rotator.publishNextKey(pass.self(), pass.actual());
+        }
+        return !after.hasSameProgress(before);
+    }
+
+    /** Returns the delay before the next reconcile pass. If this pass converged, the next may be incremental. */
+    private Duration scheduleNext(Pass pass, DesiredWireGuardState desired, ReconcilePlan plan, boolean progressed) {
+        Duration resync = scope.untilResync(clock.nanoTime());
+        Duration delay = ReconcileScheduler.min(paths.nextDelay().orElse(resync), resync);
+        boolean rotates = pass.self().rotation() != null || desired.spare() != null;
+        if (plan.convergesWhenApplied()
+                && (pass.self().rotation() == null || plan.changes().isEmpty())) {
+            scheduler.resetBackoff();
+            if (isAnnouncing(pass.now())) {
+                return ReconcileScheduler.min(RoamingDetector.ANNOUNCE_INTERVAL, delay);
+            }
+            if (!rotates) {
+                scope.markConverged(pass.netmap());
+            }
+            return delay;
+        }
+        if (rotates) {
+            scheduler.markUrgent();
+        }
+        return ReconcileScheduler.min(scheduler.nextPollDelay(progressed), delay);
+    }
+
+    /**
+     * Removes this node's network configuration from the host. This covers the interfaces and their firewall and
+     * routing rules. On a peer, the data directory is deleted too.
+     */
+    void tearDown() {
+        try {
+            coordinator.suspend();
+            tunnel.tearDown();
+            Set<Integer> ports = gateway.tearDown();
+            host.clear();
+            applyLeakGuardAndRoutes(RouteConfig.empty(ports));
+            if (identity.role() == NodeRole.PEER) {
+                store.erase();
+            }
+        } catch (NetworkConfigException | IOException e) {
+            LOGGER.log(Level.ERROR, e.getMessage());
+        }
+    }
+
+    /** Wakes this loop if it is waiting, so that it can shut down. Thread-safe. */
+    void stop() {
+        scheduler.wake();
+    }
+
+    /** Points WireGuard at the peers' own endpoints, so that idle tunnels can come up without the agent. */
+    void handOver() {
+        Netmap netmap = receiver.netmap();
+        try {
+            tunnel.apply(netmap == null ? List.of() : paths.handOver(netmap));
+        } catch (NetworkConfigException e) {
+            LOGGER.log(Level.WARNING, "Idle tunnels stay down until the agent runs again: {0}", e.getMessage());
+        }
+        coordinator.suspend();
+        var unused = coordinator.report(clock.instant());
+    }
+
+    /** Releases this loop's monitors and sockets at shutdown. The tunnels stay up. */
+    void release() {
+        tunnel.release();
+        gateway.release();
+        host.release();
+        coordinator.close();
+    }
+}

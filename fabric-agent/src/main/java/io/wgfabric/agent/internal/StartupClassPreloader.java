@@ -1,0 +1,48 @@
+package io.wgfabric.agent.internal;
+
+import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
+import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.NetmapDelta;
+import io.wgfabric.protocol.internal.wire.JoinRequest;
+import io.wgfabric.protocol.internal.wire.JoinResponse;
+import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
+import java.security.cert.CertificateFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
+import org.bouncycastle.math.ec.rfc8032.Ed25519;
+
+/** Initializes the TLS, signature and JSON libraries in the background, to shorten the agent's startup. */
+public final class StartupClassPreloader extends Thread {
+    private final boolean joining;
+
+    /** @param joining whether a request to a manager precedes the tunnel setup */
+    public StartupClassPreloader(boolean joining) {
+        super("fabric-preload");
+        this.joining = joining;
+        setDaemon(true);
+    }
+
+    @Override
+    public void run() {
+        // Creating the first logger makes the JVM open every JAR.
+        System.getLogger(StartupClassPreloader.class.getName()).isLoggable(System.Logger.Level.INFO);
+        try {
+            KeyFactory.getInstance("EC");
+            Ed25519.precompute();
+            if (joining) {
+                SSLContext tls = SSLContext.getInstance("TLSv1.3");
+                tls.init(null, new TrustManager[0], null);
+                tls.createSSLEngine();
+
+                JsonRecordCodec.warmUp(JoinRequest.class);
+                JsonRecordCodec.warmUp(JoinResponse.class);
+            }
+            JsonRecordCodec.warmUp(Netmap.class);
+            JsonRecordCodec.warmUp(NetmapDelta.class);
+            CertificateFactory.getInstance("X.509");
+        } catch (GeneralSecurityException e) {
+            // Ignored: the code that needs the algorithm reports the error.
+        }
+    }
+}

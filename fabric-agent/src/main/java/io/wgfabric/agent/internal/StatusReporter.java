@@ -1,0 +1,427 @@
+package io.wgfabric.agent.internal;
+
+import io.wgfabric.agent.internal.firewall.PacketFilterStatus;
+import io.wgfabric.agent.internal.heartbeat.DataPlaneHealth;
+import io.wgfabric.agent.internal.heartbeat.IdleHeartbeatSuppressor;
+import io.wgfabric.agent.internal.heartbeat.ReconcileStatus;
+import io.wgfabric.agent.internal.metrics.PeerStatusSampler;
+import io.wgfabric.agent.internal.routing.SubnetReachabilityChecker;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.node.TunnelStatus;
+import io.wgfabric.protocol.internal.BuildVersion;
+import io.wgfabric.protocol.internal.Timing;
+import io.wgfabric.protocol.internal.client.ControlPlaneClient;
+import io.wgfabric.protocol.internal.client.ControlPlaneException;
+import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
+import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.VerifiedNetmap;
+import io.wgfabric.protocol.internal.system.SchedulingDelay;
+import io.wgfabric.protocol.internal.wire.AgentlessDeviceMessages.GatewayKeys;
+import io.wgfabric.protocol.internal.wire.ApiProblemType;
+import io.wgfabric.protocol.internal.wire.Heartbeat;
+import io.wgfabric.protocol.internal.wire.HeartbeatResponse;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends this node's status to the managers in heartbeats. Also runs related periodic work, such as certificate renewal.
+ * All requests run on the reporter thread; the methods that the reconcile thread calls never block.
+ */
+final class StatusReporter {
+    private static final Logger LOGGER = System.getLogger(StatusReporter.class.getName());
+
+    /** The number of heartbeats before another manager is chosen to receive heartbeat copies (30 minutes). */
+    private static final int SECONDARY_ROTATION_PERIOD = 360;
+
+    /** How long to wait for a heartbeat response. Short enough to fail over before the node seems unresponsive. */
+    private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(3);
+
+    private static final Duration UNREACHABLE_WARNING_DELAY = Duration.ofSeconds(30);
+
+    /**
+     * The number of heartbeats between periodic reads of the host's subnets. These reads need no change notification.
+     */
+    private static final int NETWORK_REFRESH_PERIOD = 3;
+
+    /** The number of heartbeats between diagnostic runs. Each run queries STUN and checks for traffic leaks. */
+    private static final int DIAGNOSTICS_PERIOD = 12;
+
+    /** The most peers that a node without a relay pings to learn whether it is isolated. */
+    private static final int MAX_ISOLATION_PINGS = 8;
+
+    private static final String UPGRADE_REQUIRED =
+            "its agent is too old to enforce the cluster's configuration, and denies inbound connections; upgrade it";
+
+    private final NodeId node;
+    private final Supplier<String> backend;
+    private final ControlPlaneClient client;
+    private final NetmapReceiver receiver;
+    private final CertificateRenewer renewer;
+    private final EndpointPublisher endpoints;
+    private final AgentlessDeviceGateway gateway;
+    private final KeyRotator rotator;
+    private final PathCoordinator paths;
+    private final ScheduledExecutorService executor;
+    private final InstantSource clock;
+    private final Instant startedAt;
+    private final DataPlaneHealth health;
+
+    // This field and the next are written only by the reconcile thread.
+    private volatile ReconcileStatus status = ReconcileStatus.NONE;
+
+    private volatile PacketFilterStatus filterStatus = PacketFilterStatus.ACTIVE;
+
+    // Written only by the reporter thread.
+    private volatile @Nullable Instant lastContact;
+
+    // This field and all that follow are confined to the reporter thread.
+    private final PeerStatusSampler sampler = new PeerStatusSampler();
+
+    private final IdleHeartbeatSuppressor suppressor = new IdleHeartbeatSuppressor();
+
+    private HeartbeatResponse.@Nullable MonitoringAssignment duty;
+
+    private boolean warnedUnreachable;
+    private boolean heartbeatScheduled;
+
+    /** @param executor a single-threaded executor; shutting it down stops the reports */
+    StatusReporter(
+            NodeId node,
+            Supplier<String> backend,
+            ControlPlaneClient client,
+            NetmapReceiver receiver,
+            CertificateRenewer renewer,
+            EndpointPublisher endpoints,
+            AgentlessDeviceGateway gateway,
+            KeyRotator rotator,
+            PathCoordinator paths,
+            ScheduledExecutorService executor,
+            InstantSource clock) {
+        this.node = node;
+        this.backend = backend;
+        this.client = client;
+        this.receiver = receiver;
+        this.renewer = renewer;
+        this.endpoints = endpoints;
+        this.gateway = gateway;
+        this.rotator = rotator;
+        this.paths = paths;
+        this.executor = executor;
+        this.clock = clock;
+        startedAt = clock.instant();
+        health = new DataPlaneHealth(
+                clock, task -> Agent.daemonThread(task, "fabric-probe").start(), this::reachesPeer);
+    }
+
+    void start() {
+        paths.onRelayChange(() -> executor.execute(this::publishEndpoints));
+        long period = Timing.HEARTBEAT_INTERVAL.toMillis();
+        Report periodic = () -> runHeartbeat(true);
+        ScheduledFuture<?> unused =
+                executor.scheduleWithFixedDelay(() -> attempt(periodic), 0, period, TimeUnit.MILLISECONDS);
+    }
+
+    /** Handles a new connection to a manager. Sends a heartbeat now if heartbeats are being skipped. */
+    void onStreamOpened() {
+        paths.verifyRelays();
+        executor.execute(() -> {
+            if (suppressor.isIdle()) {
+                heartbeatNow();
+            }
+        });
+    }
+
+    DataPlaneHealth health() {
+        return health;
+    }
+
+    /** Pings a random sample of the peers until one answers. A node without peers has nothing to reach. */
+    private boolean reachesPeer() {
+        Netmap netmap = receiver.netmap();
+        List<Netmap.Member> peers = new ArrayList<>(netmap == null ? List.of() : netmap.agents());
+        peers.removeIf(peer -> peer.id().equals(node) || peer.addresses().isEmpty());
+        Collections.shuffle(peers);
+        // Managers are the most likely to be up.
+        peers.sort(Comparator.comparing(peer -> peer.api() == null));
+        return peers.isEmpty()
+                || peers.stream()
+                        .limit(MAX_ISOLATION_PINGS)
+                        .anyMatch(peer -> paths.ping(peer.addresses().get(0)));
+    }
+
+    ReconcileStatus status() {
+        return status;
+    }
+
+    /**
+     * Returns the time of the last contact with a manager. Heartbeats and the netmap stream both count. Null before the
+     * first contact.
+     */
+    @Nullable Instant lastContact() {
+        return lastContact;
+    }
+
+    /**
+     * Sets the status for the next heartbeat. Sends it at once if a key rotation or a gateway key fetch depends on it.
+     */
+    void report(ReconcileStatus current, boolean rotating) {
+        boolean newlyConverged = rotating && status.converged().isBefore(current.converged());
+        StateVersion previous = status.applied();
+        status = current;
+        if (gateway.isMissingKeys() && !previous.equals(current.applied())) {
+            executor.execute(this::heartbeatNow);
+        } else if (newlyConverged) {
+            executor.execute(() -> attempt(this::send));
+        }
+    }
+
+    /** Handles an IP address change of this host or a manager. Reconnects and sends a heartbeat immediately. */
+    void onAddressChange() {
+        executor.execute(() -> {
+            endpoints.invalidateAddresses();
+            client.reconnect();
+            receiver.reopen();
+            heartbeatNow();
+        });
+    }
+
+    void setFilterStatus(PacketFilterStatus current) {
+        filterStatus = current;
+    }
+
+    /** Logs a single warning when no manager is reachable. Ignores brief outages, such as a failover. */
+    private void warnIfUnreachable(ControlPlaneException failure) {
+        Instant last = lastContact == null ? startedAt : lastContact;
+        if (!warnedUnreachable
+                && !failure.isRejection()
+                && clock.instant().isAfter(last.plus(UNREACHABLE_WARNING_DELAY))) {
+            String message = "No manager is reachable; continuing with the current netmap: {0}";
+            LOGGER.log(Level.WARNING, message, failure.getMessage());
+            warnedUnreachable = true;
+        }
+    }
+
+    private void heartbeatNow() {
+        attempt(() -> runHeartbeat(false));
+    }
+
+    /** Renews the certificate if it is due, then sends a heartbeat. An idle node may skip a periodic one. */
+    private void runHeartbeat(boolean periodic) throws IOException {
+        health.update(paths.lacksRelay(), status.stats().reports());
+        // On a starved host, tunnel reports wait for the next heartbeat that is needed anyway.
+        boolean pairsReported = SchedulingDelay.PROCESS.isStarved()
+                || sampler.hasReported(status.stats().reports());
+        Netmap netmap = receiver.netmap();
+        int clusterSize = netmap == null ? 0 : netmap.members().size();
+        boolean skip = periodic
+                && pairsReported
+                && suppressor.trySkip(receiver.currentStream(), clusterSize, this::stableStatus);
+        if ((!skip || suppressor.isHalfway() || renewer.isCaSwitchPending()) && renewer.renewIfDue()) {
+            receiver.reopen();
+        }
+        if (skip) {
+            lastContact = clock.instant();
+            if (suppressor.isHalfway()) {
+                endpoints.refreshUnderlay(netmap, true, false);
+            }
+            return;
+        }
+        boolean subnetsDue = suppressor.isPeriodStart(NETWORK_REFRESH_PERIOD);
+        endpoints.refreshUnderlay(netmap, subnetsDue, suppressor.isPeriodStart(DIAGNOSTICS_PERIOD));
+        if (receiver.isQuarantined()) {
+            // Managers reject heartbeats from a quarantined node. The netmap stream reports its release.
+            return;
+        }
+        rotator.rotateIfKeysMissing(receiver.self());
+        boolean stunDue = suppressor.isPeriodEnd(DIAGNOSTICS_PERIOD);
+        send();
+        endpoints.publishIpv6State(receiver.netmap(), receiver.self());
+        publishEndpoints(stunDue);
+        if (gateway.isMissingKeys()) {
+            String path = "/v1/nodes/" + node + "/gateway-keys";
+            gateway.setKeys(client.call("GET", path, null, GatewayKeys.class, RESPONSE_TIMEOUT));
+        }
+    }
+
+    private interface Report {
+        void send() throws IOException;
+    }
+
+    /** Sends a report and handles its failure. */
+    private void attempt(Report report) {
+        if (executor.isShutdown() || receiver.removalReason() != null) {
+            return;
+        }
+        try {
+            report.send();
+        } catch (ControlPlaneException e) {
+            LOGGER.log(Level.DEBUG, "Failed to send a heartbeat: {0}", e.getMessage());
+            warnIfUnreachable(e);
+            health.resetIsolation();
+            paths.verifyRelays();
+            if (e.is(ApiProblemType.CERTIFICATE_EXPIRED)) {
+                renewer.markExpired();
+            }
+        } catch (RuntimeException | IOException e) {
+            LOGGER.log(Level.WARNING, "Heartbeat failed unexpectedly", e);
+        }
+        if (duty != null && !receiver.isQuarantined()) {
+            scheduleHeartbeat(Timing.FAILOVER_HEARTBEAT_INTERVAL);
+        }
+    }
+
+    /** Publishes the endpoint that the relays see, without waiting for the next heartbeat. */
+    private void publishEndpoints() {
+        try {
+            if (lastContact != null && !paths.reflexiveEndpoints().isEmpty()) {
+                publishEndpoints(false);
+            }
+        } catch (RuntimeException | IOException e) {
+            LOGGER.log(Level.DEBUG, "Failed to report the endpoints of this node: {0}", e.getMessage());
+        }
+    }
+
+    private void publishEndpoints(boolean stunDue) throws IOException {
+        if (endpoints.publish(receiver.self(), stunDue, this::queryObservedEndpoint)) {
+            scheduleHeartbeat(EndpointPublisher.DISCOVERY_INTERVAL);
+        }
+    }
+
+    private String heartbeatPath() {
+        return "/v1/heartbeat?onDemand=" + paths.isOnDemand();
+    }
+
+    private void send() {
+        long stream = receiver.currentStream();
+        // Capture the status first, so that a change made while the heartbeat is built is reported next time.
+        Heartbeat idleStatus = canIdle() ? stableStatus() : null;
+        Heartbeat heartbeat = buildHeartbeat();
+        // Only the manager that serves the stream can let this node go idle.
+        ControlPlaneClient target = stream != 0 && idleStatus != null ? client.preferringStreamManager() : client;
+        if (suppressor.tryCopy()) {
+            client.sendToSecondary(
+                    suppressor.count() / SECONDARY_ROTATION_PERIOD, heartbeatPath(), heartbeat, RESPONSE_TIMEOUT);
+        }
+        suppressor.recordSent();
+        String path = idleStatus == null ? heartbeatPath() : heartbeatPath() + "&idle=true";
+        String body = target.call("POST", path, heartbeat, String.class, RESPONSE_TIMEOUT);
+        lastContact = clock.instant();
+        if (warnedUnreachable) {
+            LOGGER.log(Level.INFO, "Connection to the managers is restored");
+        }
+        warnedUnreachable = false;
+        HeartbeatResponse response = handleResponse(client.managers().get(0), body);
+        if (Boolean.TRUE.equals(response.idle()) && idleStatus != null) {
+            suppressor.enterIdle(stream, idleStatus, status.stats().reports().isEmpty());
+        }
+        if (receiver.currentStream() != 0 && client.canStreamLeaveOverlay()) {
+            // A stream through the overlay would keep the tunnel to its manager from going idle.
+            receiver.reopen();
+        }
+    }
+
+    /** Returns whether this node may skip heartbeats. A static node behind a NAT learns its endpoint from them. */
+    private boolean canIdle() {
+        Netmap.Member self = receiver.self();
+        return self != null
+                && (self.endpoints().reflexive() == null || paths.isOnDemand())
+                && duty == null
+                && !gateway.isMissingKeys();
+    }
+
+    /** Builds a heartbeat without the traffic counters and tunnel reports. Used to detect status changes. */
+    private Heartbeat stableStatus() {
+        return buildHeartbeat(status, null, null);
+    }
+
+    private Heartbeat buildHeartbeat() {
+        ReconcileStatus current = status;
+        return buildHeartbeat(
+                current, current.stats().traffic(), sampler.next(current.stats().reports()));
+    }
+
+    private Heartbeat buildHeartbeat(
+            ReconcileStatus current, Heartbeat.@Nullable TrafficStats traffic, @Nullable List<TunnelStatus> pairs) {
+        VerifiedNetmap verified = receiver.verified();
+        PacketFilterStatus filter = filterStatus;
+        String reason = filter.error();
+        return new Heartbeat(
+                current.applied().epoch(),
+                current.applied().revision(),
+                current.converged().epoch() == current.applied().epoch()
+                        ? current.converged().revision()
+                        : Revision.ZERO,
+                BuildVersion.text(),
+                filter.blocksTunnel() ? Heartbeat.NO_TUNNEL : backend.get(),
+                current.stats().livePeers(),
+                traffic,
+                renewer.caGeneration(),
+                verified != null && verified.stateVersion().equals(current.applied()) ? verified.digest() : null,
+                receiver.rejectedCount(),
+                current.awaited(),
+                pairs,
+                reason.isEmpty() ? null : reason.substring(0, Math.min(reason.length(), Heartbeat.MAX_REASON_LENGTH)),
+                duty == null
+                        ? null
+                        : new Heartbeat.ForwardingReport(
+                                SubnetReachabilityChecker.unreachable(duty.networks()), gateway.report()),
+                filter.exitSubnets().isEmpty()
+                        ? null
+                        : filter.exitSubnets().stream()
+                                .limit(Heartbeat.MAX_EXIT_SUBNETS)
+                                .toList(),
+                null,
+                verified != null && verified.netmap().requiresUpgrade() ? UPGRADE_REQUIRED : health.failure(),
+                filter.declinedRoutes().isEmpty() ? null : filter.declinedRoutes());
+    }
+
+    private void scheduleHeartbeat(Duration delay) {
+        if (!heartbeatScheduled) {
+            heartbeatScheduled = true;
+            Runnable heartbeat = () -> {
+                heartbeatScheduled = false;
+                heartbeatNow();
+            };
+            ScheduledFuture<?> unused = executor.schedule(heartbeat, delay.toMillis(), TimeUnit.MILLISECONDS);
+        }
+    }
+
+    private void queryObservedEndpoint(String manager) {
+        try {
+            Heartbeat heartbeat = buildHeartbeat();
+            String body = client.callOnce(manager, "POST", heartbeatPath(), heartbeat, String.class, RESPONSE_TIMEOUT);
+            var unused = handleResponse(manager, body);
+        } catch (ControlPlaneException e) {
+            String message = "Failed to discover the public address of this node through manager {0}: {1}";
+            LOGGER.log(Level.DEBUG, message, manager, e.getMessage());
+        }
+    }
+
+    private HeartbeatResponse handleResponse(String manager, String body) {
+        HeartbeatResponse response =
+                JsonRecordCodec.readTolerant(body.getBytes(StandardCharsets.UTF_8), HeartbeatResponse.class);
+        duty = response.duty();
+        gateway.setDialTargets(duty == null ? List.of() : duty.calls());
+        endpoints.onObserved(manager, response.seen());
+        if (paths.isOnDemand()) {
+            paths.setStaticPeers(response.staticPeers());
+        }
+        return response;
+    }
+}

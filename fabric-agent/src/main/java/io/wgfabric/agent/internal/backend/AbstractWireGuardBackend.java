@@ -1,0 +1,368 @@
+package io.wgfabric.agent.internal.backend;
+
+import io.wgfabric.agent.internal.routing.Iproute2Client;
+import io.wgfabric.agent.internal.routing.LinkMonitor;
+import io.wgfabric.agent.internal.routing.LinkStateCache;
+import io.wgfabric.agent.internal.routing.PolicyRoutingRules;
+import io.wgfabric.agent.internal.system.ProcessRunner;
+import io.wgfabric.agent.internal.wireguard.InterfaceCounters;
+import io.wgfabric.agent.internal.wireguard.ObservedInterfaceState;
+import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
+import io.wgfabric.agent.internal.wireguard.PeerConfig;
+import io.wgfabric.agent.internal.wireguard.RouteConfig;
+import io.wgfabric.agent.internal.wireguard.WireGuardBackend;
+import io.wgfabric.agent.internal.wireguard.WireGuardChange;
+import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.protocol.internal.system.NetworkConfigException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Base class of the kernel and userspace WireGuard backends. Manages interfaces and routes with {@code ip}. */
+abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
+        permits KernelWireGuardBackend, UserspaceWireGuardBackend {
+    /**
+     * The maximum size of a WireGuard configuration request. A request of this size fits in one write to a pipe. If
+     * this process were killed while writing a longer one, the reader might accept the truncated request.
+     */
+    static final int MAX_REQUEST_BYTES = 48 << 10;
+
+    /** An upper bound on the encoded size of one peer change, excluding its allowed IPs. */
+    private static final int CHANGE_BYTES = 320;
+
+    private static final int PREFIX_BYTES = 64;
+
+    /** The interval between checks of the policy routing rules while {@code ip monitor} is unavailable. */
+    private static final long ROUTING_POLL_NANOS = Duration.ofSeconds(5).toNanos();
+
+    private final List<String> names;
+    private final Iproute2Client iproute;
+    private final LinkMonitor monitor;
+    private final LinkStateCache cache;
+    private final PolicyRoutingRules rules;
+    private final Set<PublicKey> ownKeys;
+    private @Nullable AppliedRouting appliedRouting;
+
+    /**
+     * The most recently applied route configuration. {@code generation} is {@link LinkMonitor}'s change count just
+     * before it was applied.
+     */
+    private record AppliedRouting(RouteConfig config, long generation, long appliedNanos) {}
+
+    /** @param ownKeys this node's past and present public keys; an interface with another key is not its own */
+    AbstractWireGuardBackend(
+            InterfaceNames names, ProcessRunner runner, Iproute2Client iproute, Set<PublicKey> ownKeys) {
+        this.names = List.of(names.main(), names.spare());
+        this.iproute = iproute;
+        monitor = new LinkMonitor(runner, this.names);
+        cache = new LinkStateCache(iproute, monitor, this.names);
+        rules = new PolicyRoutingRules(runner, List.copyOf(WireGuardBackendFactory.allInterfaces(names.main())));
+        this.ownKeys = new HashSet<>(ownKeys);
+    }
+
+    /**
+     * Reads the WireGuard state of an existing interface. A non-null {@code peerFilter} selects the peers to include.
+     */
+    abstract WireGuardState readState(String name, @Nullable Set<PublicKey> peerFilter);
+
+    /** Reads the key and listen port of an existing interface, without its peers. */
+    final WireGuardState readState(String name) {
+        return readState(name, Set.of());
+    }
+
+    abstract void create(String name);
+
+    /** Throws if the WireGuard implementation does not behave as the agent requires. */
+    void requireConformance() {}
+
+    /** Throws if something on this host prevents creating the interface. */
+    void requireCreatable(String name) {}
+
+    final void requireCreatable() {
+        Set<String> existing = cache.getLast().keySet();
+        names.stream().filter(name -> !existing.contains(name)).forEach(this::requireCreatable);
+    }
+
+    abstract void delete(String name);
+
+    /** Cleans up after an interface that no longer exists. */
+    abstract void cleanUp(String name);
+
+    /** Waits until a WireGuard interface is ready after {@code ip link set up}. */
+    abstract void awaitUp(String name);
+
+    /** Binds the WireGuard listen port. Returns false if the port is in use. */
+    abstract boolean bind(String name, int port);
+
+    /** Sets the private key and replaces all peers. */
+    abstract void reset(String name, WireGuardChange.SetPrivateKey change);
+
+    /** Applies peer changes in as few transactions as possible. */
+    abstract void changePeers(String name, List<WireGuardChange.PeerChange> changes);
+
+    @Override
+    public final ObservedWireGuardState read() {
+        return read(cache.get(), null);
+    }
+
+    @Override
+    public final ObservedWireGuardState read(Set<PublicKey> peers) {
+        return read(cache.getUnlessChanged(), peers);
+    }
+
+    @Override
+    public final Optional<InterfaceCounters> counters() {
+        return monitor.routingGeneration() == LinkMonitor.UNAVAILABLE
+                ? Optional.empty()
+                : InterfaceCounters.read(names.get(ObservedWireGuardState.MAIN));
+    }
+
+    /** Seeds the cache with freshly read interface state. Throws if an interface belongs to another program. */
+    final void initialize(Map<String, Iproute2Client.LinkSnapshot> snapshots) {
+        var unused = read(snapshots, Set.of());
+        cache.seed(snapshots);
+    }
+
+    private ObservedWireGuardState read(
+            Map<String, Iproute2Client.LinkSnapshot> snapshot, @Nullable Set<PublicKey> peerFilter) {
+        String main = names.get(ObservedWireGuardState.MAIN);
+        String spare = names.get(ObservedWireGuardState.SPARE);
+        return new ObservedWireGuardState(
+                read(main, snapshot.get(main), peerFilter), read(spare, snapshot.get(spare), peerFilter));
+    }
+
+    private ObservedInterfaceState read(
+            String name, Iproute2Client.@Nullable LinkSnapshot snapshot, @Nullable Set<PublicKey> peerFilter) {
+        if (snapshot == null) {
+            return ObservedInterfaceState.absent();
+        }
+        WireGuardState state;
+        try {
+            state = readState(name, peerFilter);
+        } catch (NetworkConfigException e) {
+            // The interface may have disappeared because its userspace process was killed.
+            cache.invalidate();
+            if (iproute.find(name) == null) {
+                return ObservedInterfaceState.absent();
+            }
+            throw e;
+        }
+        requireOwned(name, state);
+        Iproute2Client.LinkState link = snapshot.link();
+        return new ObservedInterfaceState(
+                true,
+                link.up(),
+                link.mtu(),
+                state.publicKey(),
+                state.listenPort(),
+                link.addresses(),
+                state.peers(),
+                snapshot.routes());
+    }
+
+    private void requireOwned(String name, WireGuardState state) {
+        PublicKey key = state.publicKey();
+        if (key != null && !ownKeys.contains(key)) {
+            throw new NetworkConfigException("interface " + name + " does not belong to this node (its public key is "
+                    + key + "): delete it, or use a different interface name for this node");
+        }
+    }
+
+    @Override
+    public final void apply(List<WireGuardChange> changes) {
+        try {
+            applyChanges(changes);
+        } finally {
+            if (!changes.stream().allMatch(WireGuardChange.PeerChange.class::isInstance)) {
+                cache.invalidate();
+            }
+        }
+    }
+
+    private void applyChanges(List<WireGuardChange> changes) {
+        LinkChangeApplier applier = new LinkChangeApplier();
+        int index = 0;
+        while (index < changes.size()) {
+            WireGuardChange change = changes.get(index);
+            String name = names.get(change.slot());
+            List<WireGuardChange.LinkChange> settings = consecutiveLinkSettings(changes, index);
+            if (settings.size() > 1 && iproute.applyBatch(name, settings)) {
+                index += settings.size();
+            } else if (change instanceof WireGuardChange.LinkChange link) {
+                link.accept(applier);
+                index++;
+            } else if (change instanceof WireGuardChange.PeerChange) {
+                List<WireGuardChange.PeerChange> batch = nextBatch(changes, index, WireGuardChange.PeerChange.class);
+                changePeers(name, batch);
+                index += batch.size();
+            } else {
+                List<WireGuardChange.RouteChange> batch = nextBatch(changes, index, WireGuardChange.RouteChange.class);
+                iproute.changeRoutes(names, batch);
+                index += batch.size();
+            }
+        }
+    }
+
+    private static List<WireGuardChange.LinkChange> consecutiveLinkSettings(List<WireGuardChange> changes, int start) {
+        int slot = changes.get(start).slot();
+        return changes.subList(start, changes.size()).stream()
+                .takeWhile(change -> change.slot() == slot
+                        && (change instanceof WireGuardChange.AddAddress || change instanceof WireGuardChange.SetMtu))
+                .map(WireGuardChange.LinkChange.class::cast)
+                .toList();
+    }
+
+    /**
+     * Returns consecutive changes of the given class, beginning at index {@code start}. The result is limited to what
+     * one call to WireGuard or {@code ip} can apply.
+     */
+    static <T extends WireGuardChange> List<T> nextBatch(List<WireGuardChange> changes, int start, Class<T> type) {
+        int slot = changes.get(start).slot();
+        List<T> batch = new ArrayList<>();
+        int bytes = 0;
+        for (WireGuardChange change : changes.subList(start, changes.size())) {
+            bytes += estimateBytes(change);
+            boolean full = !batch.isEmpty() && bytes > MAX_REQUEST_BYTES;
+            boolean otherSlot = change instanceof WireGuardChange.PeerChange && change.slot() != slot;
+            if (full || otherSlot || !type.isInstance(change)) {
+                break;
+            }
+            batch.add(type.cast(change));
+        }
+        return batch;
+    }
+
+    private static int estimateBytes(WireGuardChange change) {
+        int prefixes = 1;
+        if (change instanceof WireGuardChange.AddPeer add) {
+            prefixes = add.peer().allowedIps().size();
+        } else if (change instanceof WireGuardChange.AddAllowedIps add) {
+            prefixes = add.allowedIps().size();
+        } else if (change instanceof WireGuardChange.ReplaceAllowedIps replace) {
+            prefixes = replace.allowedIps().size();
+        }
+        return CHANGE_BYTES + PREFIX_BYTES * prefixes;
+    }
+
+    @Override
+    public final void applyRouting(RouteConfig config) {
+        long generation = monitor.routingGeneration();
+        AppliedRouting last = appliedRouting;
+        long now = System.nanoTime();
+        long maxAge = generation == LinkMonitor.UNAVAILABLE ? ROUTING_POLL_NANOS : LinkStateCache.MAX_AGE_NANOS;
+        if (last != null
+                && last.config().equals(config)
+                && last.generation() == generation
+                && now - last.appliedNanos() < maxAge) {
+            return;
+        }
+        // If applying the rules fails, retry after a short delay rather than in every reconcile pass.
+        appliedRouting = new AppliedRouting(config, generation, now - maxAge + ROUTING_POLL_NANOS);
+        rules.apply(config);
+        appliedRouting = new AppliedRouting(config, generation, now);
+    }
+
+    @Override
+    public final void onChange(Runnable listener) {
+        monitor.onChange(listener);
+    }
+
+    @Override
+    public final void release() {
+        cache.stop();
+    }
+
+    @Override
+    public final void tearDown() {
+        cache.invalidate();
+        for (String name : List.of(names.get(ObservedWireGuardState.SPARE), names.get(ObservedWireGuardState.MAIN))) {
+            if (read(name, iproute.query(List.of(name)).get(name), Set.of()).exists()) {
+                delete(name);
+            } else {
+                cleanUp(name);
+            }
+        }
+        cache.invalidate();
+    }
+
+    private final class LinkChangeApplier implements WireGuardChange.LinkVisitor {
+        @Override
+        public void createInterface(WireGuardChange.CreateInterface change) {
+            create(names.get(change.slot()));
+        }
+
+        @Override
+        public void addAddress(WireGuardChange.AddAddress change) {
+            iproute.addAddress(names.get(change.slot()), change.address());
+        }
+
+        @Override
+        public void removeAddress(WireGuardChange.RemoveAddress change) {
+            iproute.removeAddress(names.get(change.slot()), change.address());
+        }
+
+        @Override
+        public void setMtu(WireGuardChange.SetMtu change) {
+            iproute.setMtu(names.get(change.slot()), change.mtu());
+        }
+
+        @Override
+        public void bringUp(WireGuardChange.BringUp change) {
+            String name = names.get(change.slot());
+            iproute.setLooseRpFilter(name);
+            ProcessRunner.Result result = iproute.bringUp(name);
+            if (!result.isSuccess() && result.stderr().contains("Address already in use")) {
+                throw portInUse(name, readState(name).listenPort());
+            }
+            Iproute2Client.checkSuccess(result, "cannot bring up interface " + name);
+            awaitUp(name);
+        }
+
+        /** Binds the listen port. If it is in use, deletes a new interface, or restores an existing one's port. */
+        @Override
+        public void setListenPort(WireGuardChange.SetListenPort change) {
+            String name = names.get(change.slot());
+            WireGuardState before = readState(name);
+            if (bind(name, change.port())) {
+                return;
+            }
+            if (before.publicKey() == null) {
+                delete(name);
+            } else if (before.listenPort() != 0) {
+                bind(name, before.listenPort());
+            }
+            throw portInUse(name, change.port());
+        }
+
+        private NetworkConfigException portInUse(String name, int port) {
+            return new NetworkConfigException("interface " + name + " cannot listen on UDP port " + port
+                    + ": port is in use; stop the program that uses it, or choose a different port for this node");
+        }
+
+        /** Sets the interface's private key. The same request carries the first batch of peers; the rest follow. */
+        @Override
+        public void setPrivateKey(WireGuardChange.SetPrivateKey change) {
+            ownKeys.add(change.key().publicKey());
+            List<WireGuardChange> peers = new ArrayList<>();
+            change.peers().forEach(peer -> peers.add(new WireGuardChange.AddPeer(change.slot(), peer)));
+            int batchSize = peers.isEmpty()
+                    ? 0
+                    : nextBatch(peers, 0, WireGuardChange.PeerChange.class).size();
+            List<PeerConfig> initialPeers = change.peers().subList(0, batchSize);
+            var first =
+                    new WireGuardChange.SetPrivateKey(change.slot(), change.key(), change.listenPort(), initialPeers);
+            reset(names.get(change.slot()), first);
+            apply(peers.subList(batchSize, peers.size()));
+        }
+
+        @Override
+        public void deleteInterface(WireGuardChange.DeleteInterface change) {
+            delete(names.get(change.slot()));
+        }
+    }
+}

@@ -1,0 +1,235 @@
+package io.wgfabric.agent.internal.dns;
+
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.DnsRecord;
+import io.wgfabric.api.net.DnsSettings;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.xbill.DNS.AAAARecord;
+import org.xbill.DNS.ARecord;
+import org.xbill.DNS.CNAMERecord;
+import org.xbill.DNS.DClass;
+import org.xbill.DNS.Name;
+import org.xbill.DNS.PTRRecord;
+import org.xbill.DNS.Record;
+import org.xbill.DNS.ReverseMap;
+import org.xbill.DNS.SRVRecord;
+import org.xbill.DNS.TXTRecord;
+
+/** The DNS records for the names in one netmap. All have a TTL of 0, so changes take effect immediately. Immutable. */
+final class DnsZone {
+    /** The maximum length of one string in a TXT record (RFC 1035 section 3.3). */
+    private static final int MAX_STRING_LENGTH = 255;
+
+    private final Netmap netmap;
+    private final Name domain;
+    private final Name searchDomain;
+    private final Map<Name, List<Record>> records = new HashMap<>();
+
+    /** The names that exist because they have descendants, even without records (RFC 4592 section 2.2.2). */
+    private final Set<Name> nonTerminals = new HashSet<>();
+
+    /** The node for each DNS name, including reverse lookup names. */
+    private final Map<Name, Member> nodes = new HashMap<>();
+
+    private final Map<Name, List<Endpoint>> upstreams = new HashMap<>();
+    private final List<Name> apexes;
+
+    DnsZone(Netmap netmap) {
+        this.netmap = netmap;
+        DnsSettings dns = netmap.dnsOrDefault();
+        domain = absolute(dns.domain());
+        searchDomain = absolute(DnsServer.SEARCH_PREFIX + dns.domain());
+        apexes = DnsServer.localDomains(netmap).stream().map(DnsZone::absolute).toList();
+
+        for (Member member : netmap.members()) {
+            Name name = qualify(member.name().text());
+            member.addresses().forEach(address -> nodes.put(reverse(address), member));
+            if (OverlayNames.isPublished(member)) {
+                nodes.put(name, member);
+                for (Address address : OverlayNames.addresses(netmap, member)) {
+                    add(name, address);
+                    add(new PTRRecord(reverse(address), DClass.IN, 0, name));
+                }
+            }
+        }
+        OverlayNames.records(netmap).forEach(this::addCustom);
+        dns.upstreams().forEach(upstream -> upstreams.put(absolute(upstream.domain()), upstream.servers()));
+        apexes.stream()
+                .filter(apex -> !upstreams.containsKey(apex))
+                .forEach(apex -> records.putIfAbsent(apex, List.of()));
+    }
+
+    private static Name absolute(String name) {
+        return Name.fromConstantString(name + ".");
+    }
+
+    Name qualify(String label) {
+        return Name.fromConstantString(label + "." + domain);
+    }
+
+    private static Name reverse(Address address) {
+        return ReverseMap.fromAddress(address.bytes());
+    }
+
+    private void addCustom(DnsRecord record) {
+        Name name = qualify(record.name().text());
+        switch (record.type()) {
+            case A, AAAA -> add(name, Objects.requireNonNull(record.address()));
+            case CNAME -> add(new CNAMERecord(name, DClass.IN, 0, qualify(record.target())));
+            case SRV -> {
+                DnsRecord.Service service = record.service();
+                Name host = qualify(service.host().text());
+                add(new SRVRecord(name, DClass.IN, 0, service.priority(), service.weight(), service.port(), host));
+            }
+            case TXT ->
+                add(new TXTRecord(
+                        name,
+                        DClass.IN,
+                        0,
+                        record.strings().stream().flatMap(DnsZone::split).toList()));
+        }
+        for (Name ancestor = parent(name); !ancestor.equals(domain); ancestor = parent(ancestor)) {
+            nonTerminals.add(ancestor);
+        }
+    }
+
+    /** Splits text into strings that fit a TXT record, and escapes them for the DNS library. */
+    private static Stream<String> split(String text) {
+        return IntStream.iterate(0, start -> start == 0 || start < text.length(), start -> start + MAX_STRING_LENGTH)
+                .mapToObj(start -> text.substring(start, Math.min(text.length(), start + MAX_STRING_LENGTH)))
+                .map(string -> string.replace("\\", "\\\\"));
+    }
+
+    private static Name parent(Name name) {
+        return new Name(name, 1);
+    }
+
+    private void add(Name name, Address address) {
+        byte[] bytes = address.bytes();
+        add(address.isV4() ? new ARecord(name, DClass.IN, 0, bytes) : new AAAARecord(name, DClass.IN, 0, bytes));
+    }
+
+    private void add(Record record) {
+        records.computeIfAbsent(record.getName(), name -> new ArrayList<>()).add(record);
+    }
+
+    /** Returns whether a name is a short name that the host's resolver has expanded with the search domain. */
+    boolean isShortName(Name name) {
+        return name.subdomain(searchDomain) && name.labels() == searchDomain.labels() + 1;
+    }
+
+    /** Returns whether a name belongs to a node, the cluster domain or the reverse zone of an address pool. */
+    boolean owns(Name name) {
+        return nodes.containsKey(name) || apexes.stream().anyMatch(name::subdomain);
+    }
+
+    /**
+     * Looks up DNS records by name and type (RFC 1034 section 4.3.2). Returns null if the name does not exist. A node
+     * that the client may not see is treated like one that does not exist, and so are the records that refer to it.
+     */
+    @Nullable List<Record> find(Name name, int type, DnsClient client) {
+        Name owner = ownerOf(name);
+        if (!isVisible(owner, client)) {
+            return emptyIfNonTerminal(name);
+        }
+        List<Record> all = recordsOf(owner);
+        List<Record> visible =
+                all.stream().filter(record -> hasVisibleTarget(record, client)).toList();
+        if (visible.isEmpty() && !all.isEmpty()) {
+            return emptyIfNonTerminal(name);
+        }
+        if (all.size() == 1 && all.get(0) instanceof CNAMERecord alias) {
+            Stream<Record> addresses = recordsOf(alias.getTarget()).stream().filter(record -> record.getType() == type);
+            return Stream.concat(Stream.of(alias.withName(name)), addresses).toList();
+        }
+        // A CNAME must be the only record for its name, so flatten it if there are others.
+        return visible.stream()
+                .flatMap(record ->
+                        record instanceof CNAMERecord alias ? recordsOf(alias.getTarget()).stream() : Stream.of(record))
+                .filter(record -> record.getType() == type)
+                .map(record -> record.withName(name))
+                .toList();
+    }
+
+    /** Returns whether a name has records, and they refer to nothing outside this netmap. A spoke's omits nodes. */
+    boolean isComplete(Name name) {
+        List<Record> found = records.get(ownerOf(name));
+        return found != null
+                && found.stream()
+                        .map(DnsZone::targetOf)
+                        .allMatch(target -> target == null || records.containsKey(target));
+    }
+
+    /** Returns the name itself if it exists, or else the only wildcard that can match it (RFC 4592 section 3.3.1). */
+    private Name ownerOf(Name name) {
+        Name encloser = name;
+        while (encloser.subdomain(domain)
+                && !records.containsKey(encloser)
+                && !nonTerminals.contains(encloser)
+                && !upstreams.containsKey(encloser)) {
+            encloser = parent(encloser);
+        }
+        return encloser.equals(name) ? name : name.wild(name.labels() - encloser.labels());
+    }
+
+    private @Nullable List<Record> emptyIfNonTerminal(Name name) {
+        return nonTerminals.contains(name) && upstream(name).isEmpty() ? List.of() : null;
+    }
+
+    private List<Record> recordsOf(Name name) {
+        return records.getOrDefault(name, List.of());
+    }
+
+    private boolean isVisible(Name name, DnsClient client) {
+        Member node = nodes.get(name);
+        return records.containsKey(name) && (node == null || client.sees(node, netmap));
+    }
+
+    private boolean hasVisibleTarget(Record record, DnsClient client) {
+        Name target = targetOf(record);
+        return target == null
+                || (isVisible(target, client) && (record instanceof SRVRecord || nodes.containsKey(target)));
+    }
+
+    private static @Nullable Name targetOf(Record record) {
+        if (record instanceof CNAMERecord alias) {
+            return alias.getTarget();
+        }
+        return record instanceof SRVRecord service ? service.getTarget() : null;
+    }
+
+    /** Returns the upstream DNS servers for a name. The longest domain wins; cluster names ignore parent domains. */
+    List<Endpoint> upstream(Name name) {
+        return upstreams.entrySet().stream()
+                .filter(rule -> name.subdomain(rule.getKey()) && (!owns(name) || owns(rule.getKey())))
+                .max(Comparator.comparing(rule -> rule.getKey().labels()))
+                .map(Map.Entry::getValue)
+                .orElse(List.of());
+    }
+
+    boolean isOfSpoke() {
+        return netmap.spoke() != null;
+    }
+
+    /** Returns the DNS endpoints of the hubs in a hub-and-spoke network. Spokes ask them about unknown nodes. */
+    List<Endpoint> hubs() {
+        return netmap.members().stream()
+                .filter(Member::isHub)
+                .flatMap(hub -> hub.addresses().stream().limit(1))
+                .map(address -> new Endpoint(address, DnsServer.PORT))
+                .toList();
+    }
+}

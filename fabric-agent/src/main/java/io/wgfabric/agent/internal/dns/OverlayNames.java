@@ -1,0 +1,72 @@
+package io.wgfabric.agent.internal.dns;
+
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.DnsRecord;
+import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Selects the names and addresses of a netmap that the hosts file and the DNS server publish. */
+final class OverlayNames {
+    private OverlayNames() {}
+
+    /** Returns the addresses by relative host name, as a client with the given overlay addresses can use them. */
+    static Map<String, List<Address>> of(Netmap netmap, List<Address> client) {
+        Map<String, List<Address>> nodes = new LinkedHashMap<>();
+        netmap.members().stream()
+                .filter(OverlayNames::isPublished)
+                .forEach(member -> nodes.put(member.name().text(), addresses(netmap, member)));
+        Map<String, List<Address>> names = new LinkedHashMap<>(nodes);
+        for (DnsRecord record : records(netmap)) {
+            Address address = record.address();
+            if (!record.name().isHostName() || (address == null && record.type() != DnsRecord.Type.CNAME)) {
+                continue;
+            }
+            names.merge(
+                    record.name().text(),
+                    address == null ? nodes.getOrDefault(record.target(), List.of()) : List.of(address),
+                    (first, second) ->
+                            Stream.concat(first.stream(), second.stream()).toList());
+        }
+        names.replaceAll((name, addresses) -> usable(netmap, addresses, client));
+        return names;
+    }
+
+    /** Returns false for a node that joined before its name was reserved. A node's own ID is its default name. */
+    static boolean isPublished(Member member) {
+        return !member.name().isReserved()
+                || member.name().text().equals(member.id().text());
+    }
+
+    static List<DnsRecord> records(Netmap netmap) {
+        return netmap.dnsOrDefault().records().stream()
+                .filter(record ->
+                        record.name().asNodeName().filter(NodeName::isReserved).isEmpty())
+                .toList();
+    }
+
+    /** Returns a member's addresses. A device is reachable only in the address families of its gateway. */
+    static List<Address> addresses(Netmap netmap, Member member) {
+        return Optional.ofNullable(member.isDevice() ? member.gateway() : null)
+                .flatMap(netmap::member)
+                .map(gateway -> usable(netmap, member.addresses(), gateway.addresses()))
+                .orElse(member.addresses());
+    }
+
+    private static List<Address> usable(Netmap netmap, List<Address> addresses, List<Address> client) {
+        return addresses.stream()
+                .filter(address -> isUsable(netmap, address, client))
+                .toList();
+    }
+
+    /** Returns false for an overlay address of a family in which the client has none. */
+    static boolean isUsable(Netmap netmap, Address address, List<Address> client) {
+        return client.stream().anyMatch(own -> own.isV4() == address.isV4())
+                || netmap.pools().stream().noneMatch(pool -> pool.contains(address));
+    }
+}

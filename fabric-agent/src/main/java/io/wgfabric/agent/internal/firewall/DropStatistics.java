@@ -1,0 +1,86 @@
+package io.wgfabric.agent.internal.firewall;
+
+import static io.wgfabric.agent.internal.firewall.NftablesTable.family;
+import static io.wgfabric.agent.internal.firewall.NftablesTable.header;
+
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.PortRange;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Records the packets that the packet filter drops, and reads the records back from nftables. Thread-safe. */
+public final class DropStatistics {
+    /** The maximum number of denied connections that are recorded per address family. */
+    private static final int MAX_DENIED = 128;
+
+    private static final Pattern COUNTER = Pattern.compile("counter (\\w+) \\{\\s*packets (\\d+)");
+    private static final Pattern DENIED = Pattern.compile("([0-9a-f.:]+) \\. ([0-9a-f.:]+) \\. (6|17) \\. (\\d+)");
+
+    private final NftablesFirewall firewall;
+    private final String table;
+    private final Map<DropReason, Long> totals = new EnumMap<>(DropReason.class);
+    private final Map<DropReason, Long> lastRead = new EnumMap<>(DropReason.class);
+
+    /** A TCP or UDP connection that the access policy has denied. */
+    public record DeniedConnection(Address from, Address to, PortRange port) {}
+
+    DropStatistics(NftablesFirewall firewall, String table) {
+        this.firewall = firewall;
+        this.table = table;
+    }
+
+    /** Adds the chain that counts and drops packets for each {@link DropReason}. */
+    static void addDropChains(NftablesTable table) {
+        for (boolean v4 : new boolean[] {true, false}) {
+            String address = family(v4) + "_addr";
+            table.declare(
+                    "set",
+                    "denied_" + family(v4),
+                    "type " + address + " . " + address + " . inet_proto . inet_service;"
+                            + " flags dynamic, timeout; timeout 10m; size " + MAX_DENIED + ";");
+            table.chain(DropReason.POLICY.chain())
+                    .add("ct direction original meta l4proto { tcp, udp } update @denied_" + family(v4) + " { "
+                            + header(v4) + " saddr . " + header(v4) + " daddr . meta l4proto . th dport }");
+        }
+        for (DropReason reason : DropReason.values()) {
+            table.declare("counter", reason.chain(), "packets 0 bytes 0;");
+            table.chain(reason.chain()).add("counter name " + reason.chain() + " drop");
+        }
+    }
+
+    /** Returns the number of dropped packets. Empty without a filter. */
+    public synchronized Map<DropReason, Long> totals() {
+        Map<String, Long> counters = COUNTER.matcher(firewall.list("counters table inet " + table))
+                .results()
+                .collect(Collectors.toMap(match -> match.group(1), match -> Long.parseLong(match.group(2))));
+        for (DropReason reason : DropReason.values()) {
+            Long count = counters.get(reason.chain());
+            if (count != null) {
+                long previous = lastRead.getOrDefault(reason, 0L);
+                // A counter restarts at zero if the table is replaced, as after a flush by another program.
+                totals.merge(reason, count >= previous ? count - previous : count, Long::sum);
+                lastRead.put(reason, count);
+            }
+        }
+        return new EnumMap<>(totals);
+    }
+
+    /** Returns the connections denied in the last ten minutes, or since the rules changed if that is more recent. */
+    public List<DeniedConnection> recentlyDenied() {
+        return Stream.of(true, false)
+                .flatMap(v4 -> DENIED.matcher(firewall.list("set inet " + table + " denied_" + family(v4)))
+                        .results())
+                .filter(match -> !match.group(4).equals("0"))
+                .map(match -> new DeniedConnection(
+                        Address.parse(match.group(1)),
+                        Address.parse(match.group(2)),
+                        PortRange.parse((match.group(3).equals("6") ? "tcp/" : "udp/") + match.group(4))))
+                .sorted(Comparator.comparing(DeniedConnection::from).thenComparing(DeniedConnection::toString))
+                .toList();
+    }
+}

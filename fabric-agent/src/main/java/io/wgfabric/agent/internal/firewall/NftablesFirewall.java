@@ -1,0 +1,194 @@
+package io.wgfabric.agent.internal.firewall;
+
+import io.wgfabric.agent.internal.system.ProcessRunner;
+import io.wgfabric.agent.internal.system.SystemEventMonitor;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Maintains the agent's own nftables tables on this host. Other programs flush the ruleset when they load theirs, so
+ * the tables are verified after each of their changes. A table changes atomically, and only where it differs. Not
+ * thread-safe, except {@link #onChange} and {@link #list}.
+ */
+public final class NftablesFirewall {
+    static final String LOAD_ERROR_PREFIX = "nft failed to load the firewall rules: ";
+
+    private static final Logger LOGGER = System.getLogger(NftablesFirewall.class.getName());
+    private static final String NFT = "nft";
+
+    /** The interval between periodic checks of an nftables table. They run even if no change was reported. */
+    private static final long RECHECK_INTERVAL_NANOS = Duration.ofMinutes(2).toNanos();
+
+    private final ProcessRunner runner;
+    private final AtomicLong changeCount = new AtomicLong();
+    private final NftablesChangeFilter changeFilter = new NftablesChangeFilter();
+    private final SystemEventMonitor monitor;
+    private final NftablesFlushProtection flushGuard;
+    private final Map<String, TableState> tables = new HashMap<>();
+    private final Set<String> loggedErrors = new TreeSet<>();
+    private volatile Runnable listener = () -> {};
+
+    /** The result of the last attempt to load an nftables table. {@code error} is empty on success. */
+    private record TableState(NftablesRuleset rules, String error, long changeCount, long checkedNanos) {}
+
+    public NftablesFirewall() {
+        this(new ProcessRunner(List.of()));
+    }
+
+    NftablesFirewall(ProcessRunner runner) {
+        this.runner = runner;
+        flushGuard = new NftablesFlushProtection(runner);
+        monitor = new SystemEventMonitor(runner, "nft monitor", line -> {
+            if (changeFilter.isExternalChange(line)) {
+                changeCount.incrementAndGet();
+                listener.run();
+            }
+        });
+    }
+
+    public static boolean isInstalled() {
+        return ProcessRunner.locate(NFT) != null;
+    }
+
+    /** Sets the listener to call, on any thread, when another program changes this host's nftables ruleset. */
+    public void onChange(Runnable newListener) {
+        listener = newListener;
+    }
+
+    /** Returns the number of ruleset changes observed. The first call starts the monitor. */
+    long changeCount() {
+        if (isInstalled() && monitor.running() == null) {
+            monitor.start();
+        }
+        return changeCount.get();
+    }
+
+    /** Returns the numeric output of {@code nft list}, or an empty string if the object does not exist. */
+    String list(String object) {
+        return isInstalled() ? runner.run(NFT, "-n", "list " + object).text() : "";
+    }
+
+    /**
+     * Installs an nftables table with the given rules. Restores the table if it was removed. While this process runs,
+     * the rules stay active without interruption.
+     *
+     * @return the reason why the rules are not active; empty on success
+     */
+    String apply(String table, NftablesRuleset rules) {
+        var unused = changeCount();
+        boolean updated = tryUpdate(table, rules);
+        if (updated) {
+            flushGuard.update(table, rules);
+        }
+        String error = updated && !hasUncheckedChanges(table) ? "" : ensureLoaded(table, rules);
+        if (error.isEmpty()) {
+            flushGuard.protect(table, rules);
+        }
+        return error;
+    }
+
+    private boolean hasUncheckedChanges(String table) {
+        TableState last = tables.get(table);
+        return last == null || last.changeCount() != changeCount.get();
+    }
+
+    /** Applies the difference from the last rules, if any. A table that another program has modified needs replacing. */
+    private boolean tryUpdate(String table, NftablesRuleset rules) {
+        TableState last = tables.get(table);
+        if (last == null || !last.error().isEmpty() || last.rules().equals(rules) || changeFilter.takeModified(table)) {
+            return false;
+        }
+        changeFilter.expect(table, rules.revision());
+        boolean updated = rules.update(table, "", last.rules())
+                .filter(commands -> run(commands).isSuccess())
+                .isPresent();
+        if (updated) {
+            tables.put(table, new TableState(rules, "", last.changeCount(), last.checkedNanos()));
+        }
+        return updated;
+    }
+
+    /** Like {@link #apply}, but starts no process that guards the table afterwards. */
+    String ensureLoaded(String table, NftablesRuleset rules) {
+        if (!isInstalled()) {
+            return "nft is not installed (package nftables)";
+        }
+        TableState last = tables.get(table);
+        if (last != null && last.rules().equals(rules) && isIntact(table, last)) {
+            return last.error();
+        }
+        long currentCount = changeCount.get();
+        changeFilter.expect(table, rules.revision());
+        // Replacing the table also undoes any modification by another program.
+        var unused = changeFilter.takeModified(table);
+        String error = replace(table, rules);
+        tables.put(table, new TableState(rules, error, currentCount, System.nanoTime()));
+        return error;
+    }
+
+    /** Returns whether the result of the last attempt still holds. Reads the table only if it may have changed. */
+    private boolean isIntact(String table, TableState last) {
+        long currentCount = changeCount.get();
+        long now = System.nanoTime();
+        if (!hasUncheckedChanges(table) && now - last.checkedNanos() < RECHECK_INTERVAL_NANOS) {
+            return true;
+        }
+        if (!last.error().isEmpty()) {
+            return false;
+        }
+        if (hasRules(table, last.rules())) {
+            flushGuard.verify(table, this::hasRules);
+            tables.put(table, new TableState(last.rules(), "", currentCount, now));
+            return true;
+        }
+        LOGGER.log(Level.WARNING, "Another program removed the agent's nftables rules; restoring them");
+        return false;
+    }
+
+    private boolean hasRules(String table, NftablesRuleset rules) {
+        return list("chain inet " + table + " " + rules.revision()).contains("return");
+    }
+
+    /** Replaces an nftables table. Returns the error from {@code nft}, or an empty string on success. */
+    private String replace(String table, NftablesRuleset rules) {
+        ProcessRunner.Result result =
+                run("table inet " + table + "\ndelete table inet " + table + "\n" + rules.create(table, ""));
+        String error = result.isSuccess()
+                ? ""
+                : LOAD_ERROR_PREFIX + result.stderr().lines().findFirst().orElse(result.errorMessage());
+        if (!result.isSuccess() && loggedErrors.add(error)) {
+            LOGGER.log(Level.WARNING, error);
+        }
+        return error;
+    }
+
+    private ProcessRunner.Result run(String transaction) {
+        return runner.run(List.of(NFT, "-f", "-"), transaction.getBytes(StandardCharsets.US_ASCII));
+    }
+
+    void delete(String table) {
+        tables.remove(table);
+        flushGuard.delete(table);
+
+        if (tables.isEmpty()) {
+            monitor.stop();
+        }
+        if (isInstalled()) {
+            runner.run(NFT, "delete", "table", "inet", table);
+        }
+    }
+
+    /** Stops the nftables helper processes. They monitor the rules and protect against flushes. The rules remain. */
+    public void release() {
+        monitor.stop();
+        flushGuard.stop();
+    }
+}

@@ -1,0 +1,120 @@
+package io.wgfabric.agent.internal.firewall;
+
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The content of one nftables table, and the {@code nft} commands that install it. Immutable.
+ *
+ * <p>An installed table has one more chain, whose name identifies the content. Its only rule shows that no other
+ * program has flushed the table.
+ */
+public final class NftablesRuleset {
+    private static final String REVISION_PREFIX = "revision_";
+
+    private final Map<String, String> objects;
+    private final Map<String, String> chains;
+    private final String body;
+
+    /**
+     * @param objects the definition of each set or counter, by its type and name, such as {@code set hosts}
+     * @param chains the lines of each chain, by its name
+     */
+    NftablesRuleset(Map<String, String> objects, Map<String, String> chains) {
+        this.objects = Collections.unmodifiableMap(new LinkedHashMap<>(objects));
+        this.chains = Collections.unmodifiableMap(new LinkedHashMap<>(chains));
+        body = render(objects, chains);
+    }
+
+    private static String render(Map<String, String> objects, Map<String, String> chains) {
+        StringBuilder text = new StringBuilder();
+        objects.forEach((name, definition) -> text.append("  " + name + " { " + definition + " }\n"));
+        chains.forEach((name, lines) -> text.append("  chain " + name + " {\n" + lines + "  }\n"));
+        return text.toString();
+    }
+
+    /** Returns the name of the chain that identifies this content. */
+    String revision() {
+        return REVISION_PREFIX + Integer.toHexString(body.hashCode());
+    }
+
+    static boolean isRevision(String chain) {
+        return chain.startsWith(REVISION_PREFIX);
+    }
+
+    /**
+     * Returns the command that creates the table.
+     *
+     * @param flags the table's flags, such as {@code flags owner;}, or empty
+     */
+    String create(String table, String flags) {
+        return declare(table, flags, body + render(Map.of(), Map.of(revision(), "    return\n")));
+    }
+
+    private static String declare(String table, String flags, String content) {
+        return "table inet " + table + " { " + flags + "\n" + content + "}\n";
+    }
+
+    /**
+     * Returns the commands that change a table from its previous content to this one. They touch only what differs,
+     * keep the counters and empty the dynamic sets. They must run as one transaction, which fails unless the table has
+     * the previous revision.
+     *
+     * @return empty if an object has changed its definition, so that the table must be replaced
+     */
+    Optional<String> update(String table, String flags, NftablesRuleset previous) {
+        Map<String, String> newObjects = new LinkedHashMap<>(objects);
+        Map<String, String> changedChains = new LinkedHashMap<>(chains);
+        StringBuilder flushes = new StringBuilder();
+        StringBuilder deletions = new StringBuilder();
+        previous.chains.forEach((name, lines) -> {
+            if (!changedChains.remove(name, lines)) {
+                flushes.append(command("flush", table, "chain " + name));
+            }
+            if (!chains.containsKey(name)) {
+                deletions.append(command("delete", table, "chain " + name));
+            }
+        });
+        for (Map.Entry<String, String> object : previous.objects.entrySet()) {
+            String definition = newObjects.remove(object.getKey());
+            if (definition == null) {
+                deletions.append(command("delete", table, object.getKey()));
+            } else if (!definition.equals(object.getValue())) {
+                return Optional.empty();
+            } else if (definition.contains("flags dynamic")) {
+                flushes.append(command("flush", table, object.getKey()));
+            }
+        }
+        return Optional.of(flushes
+                + declare(table, flags, render(newObjects, changedChains))
+                + deletions
+                + command("rename", table, "chain " + previous.revision() + " " + revision()));
+    }
+
+    private static String command(String verb, String table, String typeAndName) {
+        int space = typeAndName.indexOf(' ');
+        return verb + " " + typeAndName.substring(0, space) + " inet " + table + typeAndName.substring(space) + "\n";
+    }
+
+    /** Returns the approximate size in bytes of {@link #create}. */
+    int size() {
+        return body.length();
+    }
+
+    @Override
+    public boolean equals(Object other) {
+        return other instanceof NftablesRuleset that && body.equals(that.body);
+    }
+
+    @Override
+    public int hashCode() {
+        return body.hashCode();
+    }
+
+    @Override
+    public String toString() {
+        return body;
+    }
+}

@@ -1,0 +1,115 @@
+package io.wgfabric.agent.internal.firewall;
+
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.protocol.internal.access.ClusterServices;
+import io.wgfabric.protocol.internal.access.FilterRule;
+import io.wgfabric.protocol.internal.system.NetworkConfigException;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Separates the overlay from this host's other networks and enforces the access policy, with nftables.
+ *
+ * <p>The filter is installed even if there is no policy. This also keeps connection tracking active, so that a later
+ * policy knows which side opened each connection. Every packet is checked, so removing a rule cuts established
+ * connections. Not thread-safe, except {@link #drops}.
+ */
+public final class PacketFilter {
+    /** The prefix of the nftables table name. The interface name is appended because a host may run several nodes. */
+    private static final String TABLE_PREFIX = "wgfabric_";
+
+    private final NftablesFirewall firewall;
+    private final String interfaceName;
+    private final String table;
+    private final DropStatistics drops;
+
+    private @Nullable Config config;
+    private HostInterfaces host = HostInterfaces.NONE;
+    private @Nullable NftablesRuleset rules;
+
+    /**
+     * The destinations that a node serves, and who may connect to them.
+     *
+     * @param addresses this node's overlay addresses
+     * @param gatewayAddresses the addresses that all gateways share; empty unless this node is a gateway
+     * @param devices the addresses of the devices; empty unless this node is a gateway
+     * @param policy null if all nodes and approved subnets may connect
+     */
+    public record Config(
+            List<Prefix> addresses,
+            List<Prefix> gatewayAddresses,
+            List<Prefix> devices,
+            ForwardingConfigurator.Config forwarding,
+            @Nullable Policy policy) {
+        List<Prefix> pools() {
+            return forwarding.pools();
+        }
+
+        List<Prefix> ownAddresses() {
+            return Stream.concat(addresses.stream(), gatewayAddresses.stream()).toList();
+        }
+
+        /** Returns the sources that may use this node as an exit node, on any port. Empty if it is not one. */
+        public List<Prefix> exitClients() {
+            if (!forwarding.isExit(true) && !forwarding.isExit(false)) {
+                return List.of();
+            }
+            return policy == null
+                    ? pools()
+                    : policy.rules().stream()
+                            .filter(rule ->
+                                    rule.to() != null && rule.to().stream().anyMatch(prefix -> prefix.length() == 0))
+                            .flatMap(rule -> rule.from().stream())
+                            .distinct()
+                            .toList();
+        }
+
+        /** Returns the addresses of all nodes and approved subnets. */
+        List<Prefix> overlayPrefixes() {
+            return Stream.concat(forwarding.remotePrefixes().stream(), forwarding.sites().stream())
+                    .toList();
+        }
+    }
+
+    /** The part of the access policy that one node enforces. */
+    public record Policy(List<FilterRule> rules, ClusterServices services) {}
+
+    /** @param interfaceName the name of the node's main interface */
+    public PacketFilter(NftablesFirewall firewall, String interfaceName) {
+        this.firewall = firewall;
+        this.interfaceName = interfaceName;
+        table = TABLE_PREFIX + interfaceName;
+        drops = new DropStatistics(firewall, table);
+    }
+
+    /**
+     * Installs the filter rules, or restores them if another program has removed them.
+     *
+     * @return the reason why the rules are not active; empty if they are
+     */
+    public String apply(Config newConfig, HostInterfaces newHost) {
+        if (rules == null || !newConfig.equals(config) || !newHost.equals(host)) {
+            rules = PacketFilterRenderer.render(interfaceName, newConfig, newHost);
+            config = newConfig;
+            host = newHost;
+        }
+        try {
+            return firewall.apply(table, rules);
+        } catch (NetworkConfigException e) {
+            if (Thread.currentThread().isInterrupted()) {
+                // The agent is stopping, which must leave the tunnel up.
+                throw e;
+            }
+            return NftablesFirewall.LOAD_ERROR_PREFIX + e.getMessage();
+        }
+    }
+
+    public void remove() {
+        firewall.delete(table);
+    }
+
+    public DropStatistics drops() {
+        return drops;
+    }
+}

@@ -1,0 +1,60 @@
+package io.wgfabric.agent.internal.firewall;
+
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.GatewaySettings;
+import io.wgfabric.protocol.internal.access.FilterRule;
+import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import java.util.Collections;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Derives a node's packet filter configuration from the netmap. Has no side effects. */
+public final class PacketFilterConfigFactory {
+    private PacketFilterConfigFactory() {}
+
+    public static PacketFilter.Config of(Netmap netmap, Member self, ForwardingConfigurator.Config forwarding) {
+        GatewaySettings gateways = self.isGateway() ? netmap.gateways() : null;
+        List<Prefix> own = prefixes(self.addresses());
+        List<Prefix> shared = gateways == null ? List.of() : prefixes(gateways.addresses());
+        List<Prefix> devices = gateways == null
+                ? List.of()
+                : netmap.devices().stream()
+                        .flatMap(device -> prefixes(device.addresses()).stream())
+                        .toList();
+        PacketFilter.Policy policy = netmap.filterRulesFor(self)
+                .map(rules -> Stream.concat(
+                        rules.stream().map(rule -> withAliases(rule, own, shared)), apiRules(netmap, self)))
+                .map(rules -> new PacketFilter.Policy(rules.toList(), netmap.clusterServices()))
+                .orElse(null);
+        return new PacketFilter.Config(own, shared, devices, forwarding, policy);
+    }
+
+    /** Extends a rule that names this gateway as a source to the shared addresses, from which it reaches devices. */
+    private static FilterRule withAliases(FilterRule rule, List<Prefix> own, List<Prefix> shared) {
+        return shared.isEmpty() || Collections.disjoint(own, rule.from())
+                ? rule
+                : new FilterRule(
+                        Stream.concat(rule.from().stream(), shared.stream())
+                                .sorted()
+                                .toList(),
+                        rule.to(),
+                        rule.ports());
+    }
+
+    /** Returns the rules that let all nodes reach the API of the managers to which this node delivers packets. */
+    private static Stream<FilterRule> apiRules(Netmap netmap, Member self) {
+        return (self.isHub() ? netmap.members() : List.of(self))
+                .stream()
+                        .flatMap(member -> member.apiPort().stream()
+                                .map(port -> new FilterRule(
+                                        netmap.pools(),
+                                        member.equals(self) ? null : prefixes(member.addresses()),
+                                        List.of(port))));
+    }
+
+    private static List<Prefix> prefixes(List<Address> addresses) {
+        return addresses.stream().map(Address::toPrefix).toList();
+    }
+}

@@ -1,0 +1,17 @@
+package io.wgfabric.agent.internal.firewall;
+
+import io.wgfabric.api.net.Prefix;
+import java.util.List;
+
+/**
+ * The result of installing the packet filter.
+ *
+ * @param error why the filter is not active; empty if it is
+ * @param blocksTunnel whether the tunnel must stay down, because the access policy cannot be enforced
+ * @param exitSubnets the public subnets of this host, which it does not serve as an exit node; empty on other nodes
+ * @param declinedRoutes the ranges in which this host declines subnet routes
+ */
+public record PacketFilterStatus(
+        String error, boolean blocksTunnel, List<Prefix> exitSubnets, List<Prefix> declinedRoutes) {
+    public static final PacketFilterStatus ACTIVE = new PacketFilterStatus("", false, List.of(), List.of());
+}

@@ -1,0 +1,98 @@
+package io.wgfabric.agent.internal.firewall;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Lets the agent send and receive on WireGuard's UDP ports, which a second socket cannot bind. What the agent sends from
+ * its own port leaves with WireGuard's. What arrives at WireGuard's port, and is not a WireGuard message, is delivered to
+ * the agent's. Connection tracking and the host's firewall see only WireGuard's port. Not thread-safe.
+ */
+public final class PortSharingRules {
+    private static final String TABLE_PREFIX = "wgfabric_ports_";
+
+    /** The second to fourth payload bytes are zero in every WireGuard message (WireGuard paper, section 5.4). */
+    private static final String NOT_WIREGUARD = "@th,72,24 != 0";
+
+    /** The hook priority before connection tracking (-200) and the raw table (-300). */
+    private static final int BEFORE_TRACKING = -310;
+
+    /** The hook priority after the filters (0 to 50) and source NAT (100). */
+    private static final int AFTER_FILTERS = 200;
+
+    private static final Path UID_MAP = Path.of("/proc/self/uid_map");
+
+    private final NftablesFirewall firewall;
+    private final String table;
+    private final boolean inUserNamespace = isInUserNamespace();
+
+    public PortSharingRules(NftablesFirewall firewall, String interfaceName) {
+        this.firewall = firewall;
+        table = TABLE_PREFIX + interfaceName;
+    }
+
+    public static boolean isSupported() {
+        return NftablesFirewall.isInstalled();
+    }
+
+    /**
+     * Installs the rules, or restores them if another program has removed them.
+     *
+     * @param ports maps each WireGuard port to the agent's
+     * @return the reason why the rules are not active; empty if they are
+     */
+    public String apply(Map<Integer, Integer> ports) {
+        return firewall.apply(table, inUserNamespace ? renderWithNat(ports) : render(ports));
+    }
+
+    public void remove() {
+        firewall.delete(table);
+    }
+
+    private static NftablesRuleset render(Map<Integer, Integer> ports) {
+        NftablesTable rules = new NftablesTable();
+        NftablesTable.Chain output = rules.hook("output", BEFORE_TRACKING);
+        NftablesTable.Chain input = rules.hook("input", AFTER_FILTERS);
+        new TreeMap<>(ports).forEach((wireGuard, agent) -> {
+            output.add("udp sport " + agent + " udp sport set " + wireGuard);
+            input.add("udp dport " + wireGuard + " " + NOT_WIREGUARD + " udp dport set " + agent);
+        });
+        return rules.build();
+    }
+
+    /**
+     * Recent kernels do not let a user namespace rewrite headers, but do allow NAT. NAT applies to a whole flow, so the
+     * agent's packets are tracked in a zone apart from WireGuard's. A firewall in the same namespace sees the agent's port.
+     */
+    private static NftablesRuleset renderWithNat(Map<Integer, Integer> ports) {
+        NftablesTable rules = new NftablesTable();
+        NftablesTable.Chain output = rules.hook("output", BEFORE_TRACKING).add("oifname \"lo\" accept");
+        NftablesTable.Chain prerouting =
+                rules.hook("prerouting", BEFORE_TRACKING).add("iifname \"lo\" accept");
+        NftablesTable.Chain source =
+                rules.chain("source_nat").add("type nat hook postrouting priority 90; policy accept;");
+        NftablesTable.Chain destination =
+                rules.chain("destination_nat").add("type nat hook prerouting priority -110; policy accept;");
+        new TreeMap<>(ports).forEach((wireGuard, agent) -> {
+            // A new zone for each agent process leaves its predecessor's flows behind.
+            String zone = " ct zone " + agent;
+            output.add("udp sport " + agent + " ct zone set " + agent);
+            prerouting.add(
+                    "udp dport " + wireGuard + " " + NOT_WIREGUARD + " fib daddr type local ct zone set " + agent);
+            source.add("udp sport " + agent + zone + " masquerade to :" + wireGuard);
+            destination.add("udp dport " + wireGuard + zone + " redirect to :" + agent);
+        });
+        return rules.build();
+    }
+
+    private static boolean isInUserNamespace() {
+        try {
+            return !Files.readString(UID_MAP).matches("\\s*0\\s+0\\s+4294967295\\s*");
+        } catch (IOException e) {
+            return false;
+        }
+    }
+}

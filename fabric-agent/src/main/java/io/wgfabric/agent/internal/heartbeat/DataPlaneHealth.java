@@ -1,0 +1,104 @@
+package io.wgfabric.agent.internal.heartbeat;
+
+import io.wgfabric.api.node.TunnelPath;
+import io.wgfabric.api.node.TunnelStatus;
+import io.wgfabric.protocol.internal.wire.Heartbeat;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether this node can pass traffic. It cannot if WireGuard keeps failing, or if it reaches no relay and no
+ * peer. Unreachable peers alone never count, because the fault may be theirs. Thread-safe.
+ */
+public final class DataPlaneHealth {
+    /** How long a fault must last before it is reported. */
+    static final Duration GRACE_PERIOD = Duration.ofSeconds(15);
+
+    /** Exceeds the 90 s for which WireGuard repeats an unanswered handshake. */
+    static final Duration RETEST_DELAY = Duration.ofMinutes(3);
+
+    static final String ISOLATED = "no relay and no peer is reachable";
+
+    private final InstantSource clock;
+    private final Executor executor;
+    private final BooleanSupplier reachesPeer;
+
+    private @Nullable Instant backendFailingSince;
+    private @Nullable String backendFailure;
+
+    /** When the peers may be pinged next; null while a relay is reachable. */
+    private @Nullable Instant nextTest;
+
+    private boolean isTesting;
+    private boolean isVerified;
+    private boolean isIsolated;
+
+    /** @param reachesPeer pings some peers; runs on the executor, and only while no relay is reachable */
+    public DataPlaneHealth(InstantSource clock, Executor executor, BooleanSupplier reachesPeer) {
+        this.clock = clock;
+        this.executor = executor;
+        this.reachesPeer = reachesPeer;
+    }
+
+    public synchronized void onBackendSuccess() {
+        backendFailingSince = null;
+        backendFailure = null;
+    }
+
+    public synchronized void onBackendFailure(String message) {
+        Instant now = clock.instant();
+        if (backendFailingSince == null) {
+            backendFailingSince = now;
+        } else if (!now.isBefore(backendFailingSince.plus(GRACE_PERIOD))) {
+            String line = message.replaceAll("\\p{Cc}+", " ").strip();
+            backendFailure = line.substring(0, Math.min(line.length(), Heartbeat.MAX_REASON_LENGTH));
+        }
+    }
+
+    /** Restarts the grace period. Relays are expected to be unreachable while the managers are. */
+    public synchronized void resetIsolation() {
+        nextTest = null;
+        isVerified = false;
+        isIsolated = false;
+    }
+
+    /** Evaluates the current paths. An idle node that has lost all relays pings its peers until one answers. */
+    public synchronized void update(boolean lacksRelay, List<TunnelStatus> tunnels) {
+        if (!lacksRelay) {
+            resetIsolation();
+        } else if (nextTest == null) {
+            nextTest = clock.instant().plus(GRACE_PERIOD);
+        } else if (tunnels.stream().anyMatch(tunnel -> tunnel.path() == TunnelPath.DIRECT)) {
+            recordEvidence(true);
+        } else if (!isTesting
+                && !(isVerified && tunnels.isEmpty())
+                && !clock.instant().isBefore(nextTest)) {
+            isTesting = true;
+            executor.execute(() -> onTested(reachesPeer.getAsBoolean()));
+        }
+    }
+
+    private synchronized void onTested(boolean reached) {
+        isTesting = false;
+        if (nextTest != null) {
+            recordEvidence(reached);
+        }
+    }
+
+    /** After a success, the pause lets the pairs that the test has woken go idle. They would trigger it again. */
+    private void recordEvidence(boolean reached) {
+        isVerified = reached;
+        isIsolated = !reached;
+        nextTest = clock.instant().plus(reached ? RETEST_DELAY : GRACE_PERIOD);
+    }
+
+    /** Returns why this node cannot pass traffic, or null if it can. */
+    public synchronized @Nullable String failure() {
+        return backendFailure == null && isIsolated ? ISOLATED : backendFailure;
+    }
+}

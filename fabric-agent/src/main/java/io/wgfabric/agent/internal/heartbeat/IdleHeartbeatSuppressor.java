@@ -1,0 +1,121 @@
+package io.wgfabric.agent.internal.heartbeat;
+
+import io.wgfabric.protocol.internal.Timing;
+import io.wgfabric.protocol.internal.wire.Heartbeat;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Skips redundant heartbeats while a node is idle. As long as the open netmap stream proves liveness, the node sends
+ * one only when its status changes, and every {@link Timing#IDLE_HEARTBEAT_INTERVAL}. Not thread-safe.
+ */
+public final class IdleHeartbeatSuppressor {
+    private static final long IDLE_PERIOD = Timing.IDLE_HEARTBEAT_INTERVAL.dividedBy(Timing.HEARTBEAT_INTERVAL);
+
+    /** Every Nth heartbeat is also sent to a second manager. The first might misreport this node's state. */
+    private static final int COPY_PERIOD = 3;
+
+    private static final long REPORT_PERIOD = Timing.REPORT_INTERVAL.dividedBy(Timing.HEARTBEAT_INTERVAL);
+
+    /**
+     * The cluster size from which a new netmap is reported one heartbeat later. Every node reports the same change, and
+     * the managers should deliver it to all of them first.
+     */
+    private static final int LARGE_CLUSTER = 50;
+
+    /** The number of heartbeats so far, including skipped ones. */
+    private int count;
+
+    private int skipped;
+
+    /** The number of the last heartbeat that a second manager got. None is skipped before the first copy. */
+    private int lastCopy;
+
+    private long idlePeriod;
+
+    /** The status sent in the last heartbeat. Null if the manager did not allow skipping heartbeats. */
+    private @Nullable Heartbeat lastStatus;
+
+    private long stream;
+
+    /** Whether a heartbeat has been skipped although the node has a newer netmap. */
+    private boolean netmapReportDue;
+
+    /**
+     * Skips the next heartbeat if it is redundant. Returns whether it was skipped.
+     *
+     * @param openStream the number of the open watch stream, or 0 if there is none
+     * @param clusterSize the number of members in the netmap
+     * @param status supplies the heartbeat fields whose changes must be reported
+     */
+    public boolean trySkip(long openStream, int clusterSize, Supplier<Heartbeat> status) {
+        if (lastStatus == null
+                || lastCopy == 0
+                || openStream != stream
+                || skipped + 1 >= idlePeriod
+                || count + 1 - lastCopy >= IDLE_PERIOD) {
+            return false;
+        }
+        Heartbeat current = status.get();
+        if (!lastStatus.equals(current)) {
+            if (netmapReportDue || clusterSize < LARGE_CLUSTER || !lastStatus.equalsIgnoringNetmap(current)) {
+                return false;
+            }
+            netmapReportDue = true;
+        }
+        count++;
+        skipped++;
+        return true;
+    }
+
+    /** Returns whether this heartbeat is the first in a cycle of the given length. Skipped heartbeats count. */
+    public boolean isPeriodStart(int period) {
+        return count % period <= skipped;
+    }
+
+    /** Returns whether this heartbeat is the last in a cycle of the given length. Skipped heartbeats count. */
+    public boolean isPeriodEnd(int period) {
+        return (count + 1) % period <= skipped;
+    }
+
+    /** Returns whether a second manager should get this heartbeat too, and if so, assumes that it does. */
+    public boolean tryCopy() {
+        if (count + 1 - lastCopy < (isIdle() && lastCopy > 0 ? IDLE_PERIOD : COPY_PERIOD)) {
+            return false;
+        }
+        lastCopy = count + 1;
+        return true;
+    }
+
+    /** Returns whether the heartbeat that was just skipped is halfway between two that are sent. */
+    public boolean isHalfway() {
+        return skipped == IDLE_PERIOD / 2;
+    }
+
+    /** Records that a heartbeat is being sent. This ends the idle mode, in which heartbeats are skipped. */
+    public void recordSent() {
+        count++;
+        skipped = 0;
+        netmapReportDue = false;
+        lastStatus = null;
+    }
+
+    /**
+     * Starts skipping heartbeats. This lasts until the netmap stream closes or this node's status changes.
+     *
+     * @param quiet whether this node has no active tunnel
+     */
+    public void enterIdle(long openStream, Heartbeat status, boolean quiet) {
+        idlePeriod = quiet ? IDLE_PERIOD : REPORT_PERIOD;
+        stream = openStream;
+        lastStatus = openStream == 0 ? null : status;
+    }
+
+    public boolean isIdle() {
+        return lastStatus != null;
+    }
+
+    public int count() {
+        return count;
+    }
+}

@@ -1,0 +1,46 @@
+package io.wgfabric.agent.internal.heartbeat;
+
+import io.wgfabric.agent.internal.metrics.PeerStats;
+import io.wgfabric.agent.internal.wireguard.ReconcilePlan;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.protocol.internal.wire.Heartbeat;
+import java.time.Instant;
+import java.util.List;
+
+/**
+ * The result of one reconcile pass. It is a single value so that readers never mix two passes.
+ *
+ * @param applied the version of the last reconciled netmap
+ * @param converged the latest netmap version that was fully applied
+ * @param awaited the nodes that this node is waiting for, if nothing else is pending and they are few enough to report
+ * @param observedAt when the statistics were read
+ */
+public record ReconcileStatus(
+        StateVersion applied, StateVersion converged, List<NodeId> awaited, PeerStats stats, Instant observedAt) {
+    public static final ReconcileStatus NONE =
+            new ReconcileStatus(StateVersion.NONE, StateVersion.NONE, List.of(), PeerStats.NONE, Instant.EPOCH);
+
+    /** Returns the new status after a reconcile pass. The pass applied {@code plan} for the given netmap version. */
+    public ReconcileStatus after(StateVersion version, ReconcilePlan plan, PeerStats newStats, Instant time) {
+        boolean reportAwaited = plan.changes().isEmpty() && plan.pendingPeers().size() <= Heartbeat.MAX_AWAITED;
+        return new ReconcileStatus(
+                version,
+                plan.convergesWhenApplied() ? version : converged,
+                reportAwaited ? plan.pendingPeers().stream().map(NodeId::new).toList() : List.of(),
+                newStats,
+                time);
+    }
+
+    /** Returns the new status after a reconcile pass that kept the tunnels down. */
+    public static ReconcileStatus withoutTunnels(StateVersion version, Instant time) {
+        return new ReconcileStatus(version, version, List.of(), PeerStats.NONE, time);
+    }
+
+    public boolean hasSameProgress(ReconcileStatus previous) {
+        return applied.equals(previous.applied)
+                && converged.equals(previous.converged)
+                && awaited.equals(previous.awaited)
+                && stats.livePeers() == previous.stats.livePeers();
+    }
+}

@@ -1,0 +1,79 @@
+package io.wgfabric.agent.internal.paths;
+
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+
+/**
+ * Tracks which hubs forward packets. It pings them through the tunnel, because a hub keeps forwarding while its agent
+ * is stopped and answers no checks. Thread-safe; never blocks.
+ */
+final class HubMonitor implements AutoCloseable {
+    private static final int MAX_LOST_PINGS = 3;
+    private static final int MAX_CONCURRENT_PINGS = 8;
+
+    private final Map<NodeId, Integer> lostPings = new ConcurrentHashMap<>();
+    private final Set<NodeId> inFlight = ConcurrentHashMap.newKeySet();
+    private final Predicate<Address> answersPing;
+    private final Runnable onChange;
+    private final ThreadPoolExecutor executor =
+            new ThreadPoolExecutor(0, MAX_CONCURRENT_PINGS, 1, TimeUnit.MINUTES, new SynchronousQueue<>(), task -> {
+                Thread thread = new Thread(task, "fabric-ping");
+                thread.setDaemon(true);
+                return thread;
+            });
+
+    /** @param onChange called on any thread when a hub has failed or recovered */
+    HubMonitor(Predicate<Address> answersPing, Runnable onChange) {
+        this.answersPing = answersPing;
+        this.onChange = onChange;
+    }
+
+    /** Returns whether a hub works, which is assumed until it has missed several pings in a row. */
+    boolean isAlive(NodeId hub) {
+        return lostPings.getOrDefault(hub, 0) < MAX_LOST_PINGS;
+    }
+
+    /** Pings a hub until it replies or counts as failed. A hub that has already failed is pinged once. */
+    void verify(Member hub) {
+        if (!hub.addresses().isEmpty() && inFlight.add(hub.id())) {
+            try {
+                executor.execute(() -> ping(hub));
+            } catch (RejectedExecutionException e) {
+                inFlight.remove(hub.id());
+            }
+        }
+    }
+
+    private void ping(Member hub) {
+        boolean wasAlive = isAlive(hub.id());
+        do {
+            if (answersPing.test(hub.addresses().get(0))) {
+                lostPings.remove(hub.id());
+            } else {
+                lostPings.merge(hub.id(), 1, (lost, one) -> Math.min(lost + one, MAX_LOST_PINGS));
+            }
+        } while (lostPings.containsKey(hub.id()) && isAlive(hub.id()));
+        inFlight.remove(hub.id());
+        if (wasAlive != isAlive(hub.id())) {
+            onChange.run();
+        }
+    }
+
+    void retain(Predicate<NodeId> keep) {
+        lostPings.keySet().removeIf(keep.negate());
+    }
+
+    @Override
+    public void close() {
+        executor.shutdownNow();
+    }
+}

@@ -1,0 +1,64 @@
+package io.wgfabric.agent.internal.paths;
+
+import io.wgfabric.agent.internal.relay.RelayStatus;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.api.node.TunnelStatus;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The agent's paths, as stored in its data directory for {@code fabric peer status} and for its next start.
+ *
+ * @param agentPorts the agent's UDP ports; empty unless it is running and connects on demand
+ * @param staticPeers the peers that cannot; null for all of them, until the managers support it
+ * @param connections the on-demand connections that are not idle
+ * @param sessions the WireGuard sessions that peers may still use
+ */
+public record PathReport(
+        List<Integer> agentPorts,
+        @Nullable List<NodeId> staticPeers,
+        List<RelayStatus> relays,
+        List<Connection> connections,
+        List<Session> sessions) {
+    /** The report of a node that has just joined. */
+    public static final PathReport INITIAL = new PathReport(List.of(), List.of(), List.of(), List.of(), List.of());
+
+    /**
+     * @param relay the manager that relays the packets; null unless the phase is {@code RELAYED}
+     * @param endpoint the peer's endpoint; null unless the phase is {@code DIRECT}
+     */
+    public record Connection(
+            NodeId peer,
+            PathPhase phase,
+            @Nullable NodeId relay,
+            @Nullable Endpoint endpoint) {}
+
+    /** A session on the main interface, between this node's key and a peer's. */
+    public record Session(PublicKey own, PublicKey peer, Instant handshake) {}
+
+    public PathReport {
+        staticPeers = staticPeers == null ? null : List.copyOf(staticPeers);
+        agentPorts = List.copyOf(agentPorts);
+        relays = List.copyOf(relays);
+        connections = List.copyOf(connections);
+        sessions = List.copyOf(sessions);
+    }
+
+    /** Returns the connection to a peer, or empty if it is idle or not on demand. */
+    public Optional<Connection> connection(NodeId peer) {
+        return connections.stream()
+                .filter(connection -> connection.peer().equals(peer))
+                .findFirst();
+    }
+
+    /** Returns the protocol with which this node reaches a relay. */
+    public TunnelStatus.Transport transportTo(NodeId relay) {
+        boolean tls = relays.stream()
+                .anyMatch(status -> status.node().equals(relay) && status.transport() == RelayStatus.Transport.TLS);
+        return tls ? TunnelStatus.Transport.TLS : TunnelStatus.Transport.UDP;
+    }
+}

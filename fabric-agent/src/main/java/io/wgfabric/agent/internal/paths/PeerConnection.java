@@ -1,0 +1,393 @@
+package io.wgfabric.agent.internal.paths;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import io.wgfabric.agent.internal.paths.ConnectivityCheck.Purpose;
+import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.protocol.internal.crypto.PrivateKey;
+import io.wgfabric.protocol.internal.relay.StunMessage;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Semaphore;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The connection of one WireGuard interface to one peer. It feeds the {@link PathStateMachine}, performs its actions, and
+ * forwards the packets that WireGuard sends to the agent instead of to the peer. Confined to the event loop.
+ */
+final class PeerConnection {
+    /** The checks also keep NAT mappings open, so the interval must stay well below their timeout. */
+    static final long MAX_CHECK_INTERVAL_MILLIS = 10_000;
+
+    /** The most packets held while connecting, as many as WireGuard holds during a handshake. */
+    private static final int MAX_HELD_PACKETS = 128;
+
+    /** The most checks that await a response. The oldest is forgotten first. */
+    private static final int MAX_PENDING_CHECKS = 64;
+
+    /** The sockets and timer of a connection. A test replaces them with a simulated network. */
+    interface Environment {
+        long nowMillis();
+
+        long checkIntervalMillis();
+
+        /** Returns whether this node is starved of CPU. */
+        boolean isOverloaded();
+
+        /** Returns the relays with which this node is registered. */
+        List<NodeId> relays();
+
+        void sendToPeer(NetworkPath path, ByteBuf packet);
+
+        void sendToWireGuard(ByteBuf packet);
+
+        /** Calls {@link #onTimer} after the delay, instead of at any time requested before. */
+        void schedule(long delayMillis);
+
+        /** Reports a transition that the reconcile loop or the relay client may have to act on. */
+        void onTransition(PathState before, PathState after, PathEvent event);
+    }
+
+    /**
+     * @param candidates the endpoints to check
+     * @param fallback the endpoint at which the peer's WireGuard should be reachable without its agent, or null
+     */
+    record Config(
+            PrivateKey ownKey,
+            PublicKey peerKey,
+            List<Endpoint> candidates,
+            @Nullable Endpoint fallback) {
+        boolean hasSameKeys(Config other) {
+            return peerKey.equals(other.peerKey) && ownKey.publicKey().equals(other.ownKey.publicKey());
+        }
+    }
+
+    private record PendingCheck(
+            NetworkPath path, long sentAt, @Nullable Bytes initiation) {}
+
+    private final NodeId self;
+    private final NodeId peer;
+    private final Environment environment;
+    private final Semaphore holdBudget;
+    private final HandshakeArbiter handshakes;
+    private final Map<Bytes, PendingCheck> pendingChecks = new LinkedHashMap<>();
+    private final List<byte[]> held = new ArrayList<>();
+
+    private Config config;
+    private PathState state = PathState.IDLE;
+
+    /** The key of the checks; derived on first use, because most peers are never contacted. */
+    private @Nullable Bytes checkKey;
+
+    /** The path on which the peer's last check arrived. */
+    private @Nullable NetworkPath sender;
+
+    /** The endpoint from which the peer last sent directly. Behind some NATs, it is not among its candidates. */
+    private @Nullable Endpoint learned;
+
+    /** The path on which the latest held handshake response has already been sent. */
+    private @Nullable NetworkPath respondedOn;
+
+    private boolean peerOverloaded;
+    private int relayTurn;
+    private long lastCheckReceivedAt = PathState.NEVER;
+    private int heldSentUnverified;
+    private @Nullable Bytes initiationSentUnverified;
+    private @Nullable ObservedPeerState counters;
+
+    /** @param holdBudget one permit for each packet that all connections together may hold */
+    PeerConnection(NodeId self, NodeId peer, Config config, Environment environment, Semaphore holdBudget) {
+        this.holdBudget = holdBudget;
+        this.self = self;
+        this.peer = peer;
+        this.config = config;
+        this.environment = environment;
+        handshakes = new HandshakeArbiter(self, peer);
+    }
+
+    PathState state() {
+        return state;
+    }
+
+    Config config() {
+        return config;
+    }
+
+    long lastCheckReceivedAt() {
+        return lastCheckReceivedAt;
+    }
+
+    void configure(Config newConfig) {
+        Config previous = config;
+        config = newConfig;
+        if (!previous.hasSameKeys(newConfig)) {
+            checkKey = null;
+            counters = null;
+            handshakes.cancel();
+        }
+        if (!previous.candidates().equals(newConfig.candidates())) {
+            handle(new PathEvent.NetworkChanged());
+        }
+    }
+
+    /**
+     * Takes note of WireGuard's entry for the peer.
+     *
+     * @param entry null if there is none
+     * @param isLive whether the entry has a session
+     */
+    void observe(@Nullable ObservedPeerState entry, boolean isLive) {
+        ObservedPeerState before = counters;
+        counters = entry;
+        // A restarted agent cannot tell when the counters last changed, so it assumes that a session is in use.
+        long unknown = isLive ? Long.MAX_VALUE : 0;
+        long received = entry == null || before == null ? unknown : entry.receivedBytes() - before.receivedBytes();
+        long sent = entry == null || before == null ? unknown : entry.sentBytes() - before.sentBytes();
+        Endpoint endpoint = entry == null || !isLive ? null : entry.remoteEndpoint();
+        if (endpoint != null && received > 0) {
+            learned = endpoint;
+        }
+        boolean traffic = Math.max(received, sent) > WireGuardMessageType.KEEPALIVE_BYTES;
+        if (traffic || state.phase() != PathPhase.IDLE) {
+            handle(new PathEvent.CountersRead(traffic, received > 0, endpoint));
+        }
+    }
+
+    void onTimer() {
+        handle(new PathEvent.CheckDue());
+    }
+
+    /** Handles a packet that the local WireGuard has sent to the agent. */
+    void onPacketFromWireGuard(ByteBuf packet) {
+        WireGuardMessageType type = WireGuardMessageType.of(packet);
+        if (type == WireGuardMessageType.INITIATION) {
+            handshakes.start(Bytes.of(ByteBufUtil.getBytes(packet)), environment.nowMillis());
+            handle(new PathEvent.HandshakeStarted());
+            return;
+        }
+        if (type == WireGuardMessageType.RESPONSE) {
+            handshakes.cancel();
+        }
+        wake();
+        if (state.phase() == PathPhase.CONNECTING && held.size() < MAX_HELD_PACKETS && holdBudget.tryAcquire()) {
+            held.add(ByteBufUtil.getBytes(packet));
+            if (heldSentUnverified > 0) {
+                sendUnverified();
+            } else if (type == WireGuardMessageType.RESPONSE) {
+                // A busy initiator may not answer a check before its handshake expires.
+                respondedOn = sender instanceof NetworkPath.Direct ? sender : null;
+                if (respondedOn != null) {
+                    environment.sendToPeer(respondedOn, packet);
+                }
+            }
+            return;
+        }
+        // A packet that cannot be held has nothing to lose on an unverified path.
+        NetworkPath path = state.isConnected() ? state.path() : unverifiedPath();
+        if (path != null) {
+            sendHeldUnverified(path);
+            environment.sendToPeer(path, packet);
+        }
+    }
+
+    /** Handles a WireGuard packet that a relay has delivered. Initiations are accepted only inside checks. */
+    void onRelayedPacket(ByteBuf packet) {
+        WireGuardMessageType type = WireGuardMessageType.of(packet);
+        if (type != WireGuardMessageType.NONE && type != WireGuardMessageType.INITIATION) {
+            environment.sendToWireGuard(packet);
+            wake();
+        }
+    }
+
+    /** Handles a STUN message that claims to be from the peer. It is ignored unless it is authentic. */
+    void onStunMessage(StunMessage message, NetworkPath path, Consumer<byte[]> responder) {
+        Bytes key = checkKey();
+        ConnectivityCheck check =
+                key == null ? null : ConnectivityCheck.verify(message, key).orElse(null);
+        if (key == null || check == null) {
+            return;
+        }
+        long now = environment.nowMillis();
+        peerOverloaded = check.overloaded();
+        Purpose purpose = check.purpose();
+        if (purpose == null) {
+            onResponse(check.transaction(), path, now);
+            return;
+        }
+        responder.accept(check.response(environment.isOverloaded()).encode(self, peer, key));
+        sender = path;
+        learned = path instanceof NetworkPath.Direct direct ? direct.endpoint() : learned;
+        lastCheckReceivedAt = now;
+        Bytes initiation = check.initiation();
+        if (initiation != null && handshakes.accept(initiation, now)) {
+            environment.sendToWireGuard(Unpooled.wrappedBuffer(initiation.toArray()));
+            wake();
+        }
+        handle(new PathEvent.CheckReceived(path, purpose));
+    }
+
+    /** A response counts only on the path of its request, because only that proves both directions. */
+    private void onResponse(Bytes transaction, NetworkPath path, long now) {
+        PendingCheck request = pendingChecks.get(transaction);
+        if (request != null && request.path().equals(path)) {
+            pendingChecks.remove(transaction);
+            if (request.initiation() != null) {
+                handshakes.acknowledge(request.initiation(), now);
+            }
+            handle(new PathEvent.CheckAnswered(path, now - request.sentAt()));
+        }
+    }
+
+    /** Starts to connect if the connection is idle. */
+    void wake() {
+        if (state.phase() == PathPhase.IDLE) {
+            handle(new PathEvent.PacketSeen());
+        }
+    }
+
+    void handle(PathEvent event) {
+        long now = environment.nowMillis();
+        PathState before = state;
+        long interval = isOverloaded() ? MAX_CHECK_INTERVAL_MILLIS : environment.checkIntervalMillis();
+        PathStateMachine.Transition transition = PathStateMachine.next(before, event, now, interval);
+        state = transition.state();
+        perform(transition.actions());
+        if (state.phase() != PathPhase.CONNECTING) {
+            releaseHeld();
+        }
+        if (state.phase() == PathPhase.IDLE) {
+            pendingChecks.clear();
+            peerOverloaded = false;
+        } else if (state.checks().dueAt() != before.checks().dueAt()) {
+            environment.schedule(state.checks().dueAt() - now);
+        }
+        environment.onTransition(before, state, event);
+    }
+
+    /** Performs the actions, with at most one check per path. */
+    private void perform(Set<PathStateMachine.Action> actions) {
+        Map<NetworkPath, Purpose> checks = new LinkedHashMap<>();
+        for (PathStateMachine.Action action : PathStateMachine.Action.values()) {
+            if (actions.contains(action)) {
+                switch (action) {
+                    case CHECK_SENDER ->
+                        Optional.ofNullable(sender).ifPresent(path -> checks.put(path, Purpose.TRIGGERED));
+                    case CHECK_SELECTED -> checks.put(Objects.requireNonNull(state.path()), Purpose.ROUTINE);
+                    case PUNCH_HOLES -> directPaths().forEach(path -> checks.put(path, Purpose.ROUTINE));
+                    case DISCOVER_DIRECT -> directPaths().forEach(path -> checks.put(path, Purpose.DISCOVERY));
+                    case DISCOVER_RELAYED ->
+                        relaysToCheck().forEach(relay -> checks.put(new NetworkPath.Relayed(relay), Purpose.DISCOVERY));
+                    case ANNOUNCE_FAILOVER -> checks.put(Objects.requireNonNull(state.path()), Purpose.FAILOVER);
+                    case SEND_UNVERIFIED -> sendUnverified();
+                }
+            }
+        }
+        checks.forEach(this::sendCheck);
+    }
+
+    /** Opens this node's NAT for the peer, and shows it this node's current address. It does not wake either end. */
+    void announce() {
+        perform(Set.of(PathStateMachine.Action.PUNCH_HOLES));
+    }
+
+    /** Late responses from an overloaded node do not mean a broken path, and more checks would delay them further. */
+    private boolean isOverloaded() {
+        return peerOverloaded || environment.isOverloaded();
+    }
+
+    private List<NodeId> relaysToCheck() {
+        List<NodeId> relays = environment.relays();
+        return isOverloaded() && !relays.isEmpty()
+                ? List.of(relays.get(Math.floorMod(relayTurn++, relays.size())))
+                : relays;
+    }
+
+    private List<NetworkPath> directPaths() {
+        return Stream.concat(config.candidates().stream(), Stream.ofNullable(learned))
+                .<NetworkPath>map(NetworkPath.Direct::new)
+                .toList();
+    }
+
+    private void sendCheck(NetworkPath path, Purpose purpose) {
+        Bytes key = checkKey();
+        if (key == null) {
+            return;
+        }
+        long now = environment.nowMillis();
+        var check = new ConnectivityCheck(
+                StunMessage.newTransaction(), purpose, handshakes.outgoing(now), environment.isOverloaded());
+        if (pendingChecks.size() == MAX_PENDING_CHECKS) {
+            pendingChecks.remove(pendingChecks.keySet().iterator().next());
+        }
+        pendingChecks.put(check.transaction(), new PendingCheck(path, now, check.initiation()));
+        environment.sendToPeer(path, Unpooled.wrappedBuffer(check.encode(self, peer, key)));
+    }
+
+    /** Sends each packet once, and keeps it for a verified path. WireGuard discards duplicates. */
+    private void sendUnverified() {
+        NetworkPath path = unverifiedPath();
+        if (path == null) {
+            return;
+        }
+        Bytes initiation = handshakes.outgoing(environment.nowMillis());
+        if (initiation != null && !Objects.equals(initiation, initiationSentUnverified)) {
+            initiationSentUnverified = initiation;
+            environment.sendToPeer(path, Unpooled.wrappedBuffer(initiation.toArray()));
+        }
+        sendHeldUnverified(path);
+    }
+
+    private void sendHeldUnverified(NetworkPath path) {
+        for (; heldSentUnverified < held.size(); heldSentUnverified++) {
+            environment.sendToPeer(path, Unpooled.wrappedBuffer(held.get(heldSentUnverified)));
+        }
+    }
+
+    /** Returns the direct path that is most likely to work without the peer's agent, or null. */
+    NetworkPath.@Nullable Direct unverifiedPath() {
+        if (state.path() instanceof NetworkPath.Direct direct) {
+            return direct;
+        }
+        Endpoint endpoint = config.fallback() == null ? learned : config.fallback();
+        return endpoint == null ? null : new NetworkPath.Direct(endpoint);
+    }
+
+    private void releaseHeld() {
+        NetworkPath path = state.path();
+        if (path != null) {
+            boolean responded = path.equals(respondedOn);
+            held.stream()
+                    .map(Unpooled::wrappedBuffer)
+                    .filter(packet -> !responded || WireGuardMessageType.of(packet) != WireGuardMessageType.RESPONSE)
+                    .forEach(packet -> environment.sendToPeer(path, packet));
+        }
+        discardHeld();
+    }
+
+    void discardHeld() {
+        holdBudget.release(held.size());
+        held.clear();
+        respondedOn = null;
+        heldSentUnverified = 0;
+    }
+
+    private @Nullable Bytes checkKey() {
+        if (checkKey == null) {
+            checkKey = ConnectivityCheck.deriveKey(config.ownKey(), config.peerKey())
+                    .orElse(null);
+        }
+        return checkKey;
+    }
+}

@@ -1,0 +1,498 @@
+package io.wgfabric.agent.internal.paths;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.wgfabric.agent.internal.host.PortSharing;
+import io.wgfabric.agent.internal.relay.RelayAddress;
+import io.wgfabric.agent.internal.relay.RelayClient;
+import io.wgfabric.agent.internal.relay.RelayStatus;
+import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.protocol.internal.client.ControlPlaneClient;
+import io.wgfabric.protocol.internal.relay.RelayFrame;
+import io.wgfabric.protocol.internal.relay.StunMessage;
+import io.wgfabric.protocol.internal.system.SchedulingDelay;
+import io.wgfabric.protocol.internal.udp.UdpEventLoop;
+import io.wgfabric.protocol.internal.udp.UdpSocket;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Semaphore;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the on-demand connections to all peers, and the relay client, on one event loop.
+ *
+ * <p>Each connection has a loopback socket, its <em>proxy</em>, which is WireGuard's endpoint for the peer unless the
+ * path is direct. The first packet of an idle tunnel thus arrives here, and so does all relayed traffic.
+ *
+ * <p>Thread-safe. Methods with a result wait for the event loop.
+ */
+public final class PeerConnectionManager implements AutoCloseable {
+    private static final Logger LOGGER = System.getLogger(PeerConnectionManager.class.getName());
+
+    /** The proxies share one port, and have consecutive addresses from this one on. */
+    private static final Address FIRST_PROXY_ADDRESS = Address.parse("127.81.0.1");
+
+    private static final Address LOOPBACK = Address.parse("127.0.0.1");
+
+    private static final long MIN_CHECK_INTERVAL_MILLIS = 1_000;
+
+    /** Stretches the check interval on a node with many active connections, to bound its packet rate. */
+    private static final long CHECK_INTERVAL_MILLIS_PER_CONNECTION = 50;
+
+    /** The unanswered rounds of checks that raise doubts about the relays too. */
+    private static final int VERIFY_RELAYS_AFTER = 4;
+
+    /** The time that a starting agent has to reach a relay before it opens its NAT for all peers. */
+    private static final long FIRST_ANNOUNCEMENT_MILLIS = 3_000;
+
+    /** The most packets that all connections hold together. */
+    private static final int MAX_HELD_PACKETS = 4_096;
+
+    /** Receives changes on the event loop, so it must not block. */
+    public interface Listener {
+        /** @param urgent whether packets are lost until WireGuard is reconfigured */
+        void onConnectionChange(NodeId peer, boolean urgent);
+
+        void onRelayChange();
+    }
+
+    /**
+     * The desired configuration of one connection, and WireGuard's current entry for its peer.
+     *
+     * @param isLive whether the entry has a session
+     */
+    record Update(
+            NodeId peer,
+            PeerConnection.Config config,
+            @Nullable ObservedPeerState entry,
+            boolean isLive) {}
+
+    /**
+     * @param millisSinceCheck the time since the peer's agent last sent a check
+     * @param millisInPhase the time since the phase and path were entered
+     */
+    record Snapshot(PathState state, Endpoint proxy, long millisSinceCheck, long millisInPhase) {}
+
+    private final NodeId self;
+    private final Listener listener;
+    private final PortSharing sharing;
+    private final UdpEventLoop loop;
+    private final Set<Integer> reservedPorts;
+    private final Map<InterfaceSlot, Slot> slots = new EnumMap<>(InterfaceSlot.class);
+    private final RelayClient relays;
+    private final UdpEventLoop.Timer announcements;
+    private final Semaphore holdBudget = new Semaphore(MAX_HELD_PACKETS);
+    private final List<Peer> uncommitted = new ArrayList<>();
+
+    private volatile List<RelayStatus> relayStatus = List.of();
+    private Address nextProxyAddress = FIRST_PROXY_ADDRESS;
+    private int proxyPort;
+    private int activeCount;
+    private boolean isBehindNat;
+
+    /** The time from which having no relay is a failure, rather than a part of starting. */
+    private long relaysDueAt = UdpEventLoop.nowMillis() + RelayClient.REFRESH_INTERVAL_MILLIS;
+
+    /** The connections of one WireGuard interface, keyed by {@link RelayFrame#bits}. */
+    private record Slot(InterfaceSlot id, InetSocketAddress wireGuard, SharedPort port, Map<Long, Peer> peers) {}
+
+    private PeerConnectionManager(
+            NodeId self,
+            NodeEndpoints ports,
+            PortSharing sharing,
+            ControlPlaneClient client,
+            Listener listener,
+            UdpEventLoop loop)
+            throws IOException {
+        this.self = self;
+        this.listener = listener;
+        this.loop = loop;
+        this.sharing = sharing;
+        reservedPorts = Set.of(ports.mainPort(), ports.sparePort());
+        for (InterfaceSlot id : InterfaceSlot.values()) {
+            InetSocketAddress wireGuard = new Endpoint(LOOPBACK, ports.port(id)).toSocketAddress();
+            UdpSocket.Receiver receiver = (socket, datagram, sender) -> onDatagram(id, socket, datagram, sender);
+            UdpSocket socket = sharing == PortSharing.FORWARDED
+                    ? UdpSocket.through(loop, wireGuard, receiver)
+                    : SharedPort.bind(loop, null, 0, reservedPorts, receiver);
+            slots.put(id, new Slot(id, wireGuard, new SharedPort(loop, socket, receiver), new HashMap<>()));
+        }
+        relays = new RelayClient(self, loop, slot(InterfaceSlot.MAIN).port().wildcard(), client, new RelayListener());
+        announcements = loop.newTimer(this::announceWithoutRelays);
+        announcements.schedule(FIRST_ANNOUNCEMENT_MILLIS);
+    }
+
+    /**
+     * Opens the sockets. They are useful only once the host shares WireGuard's ports with them.
+     *
+     * @param ports this node's WireGuard ports
+     */
+    public static PeerConnectionManager start(
+            NodeId self, NodeEndpoints ports, PortSharing sharing, ControlPlaneClient client, Listener listener)
+            throws IOException {
+        UdpEventLoop loop = new UdpEventLoop("fabric-paths");
+        boolean started = false;
+        try {
+            var manager = loop.call(() -> new PeerConnectionManager(self, ports, sharing, client, listener, loop));
+            started = true;
+            return manager;
+        } finally {
+            if (!started) {
+                loop.close();
+            }
+        }
+    }
+
+    /** Returns whether this instance was started for the given WireGuard ports. */
+    public boolean serves(NodeEndpoints ports) {
+        return slots.values().stream().allMatch(slot -> slot.wireGuard().getPort() == ports.port(slot.id()));
+    }
+
+    /** Maps each WireGuard port to the agent's port that must share it. */
+    public Map<Integer, Integer> sharedPorts() {
+        return slots.values().stream()
+                .collect(Collectors.toUnmodifiableMap(
+                        slot -> slot.wireGuard().getPort(),
+                        slot -> slot.port().wildcard().port()));
+    }
+
+    public List<RelayStatus> relayStatus() {
+        return relayStatus;
+    }
+
+    /** Verifies the relay sessions, because a manager has failed or restarted. */
+    public void verifyRelays() {
+        loop.execute(relays::verify);
+    }
+
+    /** Checks all paths in use again, because this host's addresses have changed. */
+    public void onAddressChange() {
+        loop.execute(() -> {
+            relays.reconnect();
+            forEachConnection(connection -> connection.handle(new PathEvent.NetworkChanged()));
+        });
+    }
+
+    /** Sends one check to every peer, from which it learns this node's endpoint. */
+    public void announce() {
+        loop.execute(() -> slot(InterfaceSlot.MAIN).peers().values().forEach(peer -> peer.connection.announce()));
+    }
+
+    void configure(NodeEndpoints endpoints, List<RelayAddress> relayAddresses) {
+        loop.execute(() -> {
+            isBehindNat = endpoints.reflexive() != null;
+            slots.values().forEach(slot -> slot.port().setAddresses(endpoints.addresses()));
+            relays.setRelays(relayAddresses);
+        });
+    }
+
+    /**
+     * Creates or updates connections. One with new keys ignores checks until {@link #commit}, because WireGuard would
+     * drop the initiations in them.
+     */
+    Map<NodeId, Snapshot> update(InterfaceSlot id, List<Update> updates) throws IOException {
+        return updates.isEmpty()
+                ? Map.of()
+                : loop.call(() -> {
+                    Map<NodeId, Snapshot> snapshots = new HashMap<>();
+                    for (Update update : updates) {
+                        snapshots.put(update.peer(), update(slot(id), update).snapshot());
+                    }
+                    return snapshots;
+                });
+    }
+
+    private Peer update(Slot slot, Update update) throws IOException {
+        long bits = RelayFrame.bits(update.peer());
+        Peer peer = slot.peers().get(bits);
+        if (peer == null) {
+            peer = new Peer(slot, update.peer(), bits, update.config());
+            slot.peers().put(bits, peer);
+        }
+        if (!peer.isCommitted || !peer.connection.config().hasSameKeys(update.config())) {
+            peer.isCommitted = false;
+            uncommitted.add(peer);
+        }
+        peer.connection.observe(update.entry(), update.isLive());
+        peer.connection.configure(update.config());
+        return peer;
+    }
+
+    /** Confirms that WireGuard has the keys of all connections. */
+    void commit() {
+        loop.execute(() -> {
+            uncommitted.forEach(peer -> peer.isCommitted = true);
+            uncommitted.clear();
+        });
+    }
+
+    /** Closes the connections to all peers that do not match. The predicate is called on the event loop. */
+    void retain(InterfaceSlot id, Predicate<NodeId> keep) {
+        loop.execute(() -> {
+            for (Peer peer : List.copyOf(slot(id).peers().values())) {
+                if (!keep.test(peer.node)) {
+                    peer.close();
+                }
+            }
+        });
+    }
+
+    void wake(NodeId node) {
+        loop.execute(() -> Optional.ofNullable(slot(InterfaceSlot.MAIN).peers().get(RelayFrame.bits(node)))
+                .ifPresent(peer -> peer.connection.wake()));
+    }
+
+    /** Returns the endpoint at which each peer that is not relayed should be reachable without this agent. */
+    Map<NodeId, Endpoint> unassistedEndpoints() {
+        return loop.call(() -> {
+            Map<NodeId, Endpoint> endpoints = new HashMap<>();
+            for (Peer peer : slot(InterfaceSlot.MAIN).peers().values()) {
+                NetworkPath.Direct path = peer.connection.unverifiedPath();
+                if (path != null && peer.connection.state().phase() != PathPhase.RELAYED) {
+                    endpoints.put(peer.node, path.endpoint());
+                }
+            }
+            return endpoints;
+        });
+    }
+
+    @Override
+    public void close() {
+        loop.execute(() -> relays.setRelays(List.of()));
+        loop.close();
+    }
+
+    private UdpSocket bindProxy(UdpSocket.Receiver receiver) throws IOException {
+        if (sharing == PortSharing.FORWARDED) {
+            // A userspace peer also runs on macOS, which has only one loopback address.
+            return UdpSocket.bind(loop, new InetSocketAddress(LOOPBACK.toInetAddress(), 0), receiver);
+        }
+        Address address = nextProxyAddress;
+        nextProxyAddress = address.next().isLoopback() ? address.next() : FIRST_PROXY_ADDRESS;
+        UdpSocket proxy = SharedPort.bind(loop, address.toInetAddress(), proxyPort, reservedPorts, receiver);
+        proxyPort = proxy.port();
+        return proxy;
+    }
+
+    private Slot slot(InterfaceSlot id) {
+        return Objects.requireNonNull(slots.get(id));
+    }
+
+    private void forEachConnection(Consumer<PeerConnection> action) {
+        slots.values().forEach(slot -> slot.peers().values().forEach(peer -> action.accept(peer.connection)));
+    }
+
+    /**
+     * Without a relay, no peer can ask this node to open its NAT or stateful firewall. It then keeps it open for all of
+     * them. A firewall cannot be detected, so a node without a NAT does the same once the relays are overdue.
+     */
+    private void announceWithoutRelays() {
+        boolean overdue = !relays.status().isEmpty() && UdpEventLoop.nowMillis() >= relaysDueAt;
+        if ((isBehindNat || overdue) && relays.connected().isEmpty()) {
+            announce();
+        }
+        announcements.schedule(RelayClient.REFRESH_INTERVAL_MILLIS);
+    }
+
+    private void onDatagram(InterfaceSlot id, UdpSocket socket, ByteBuf datagram, InetSocketAddress sender) {
+        if (RelayFrame.isValid(datagram)) {
+            relays.onFrame(datagram, sender);
+            return;
+        }
+        StunMessage.parse(datagram).ifPresent(message -> {
+            Peer peer = ConnectivityCheck.claimedSender(message, self)
+                    .map(node -> slot(id).peers().get(RelayFrame.bits(node)))
+                    .orElse(null);
+            if (peer == null) {
+                relays.onStunMessage(message, sender);
+            } else {
+                peer.onDirectMessage(message, socket, sender);
+            }
+        });
+    }
+
+    private final class RelayListener implements RelayClient.Listener {
+        @Override
+        public void onFrame(NodeId relay, ByteBuf frame) {
+            Peer peer = slot(RelayFrame.slot(frame)).peers().get(RelayFrame.node(frame));
+            if (peer != null) {
+                peer.onRelayedPayload(RelayFrame.payload(frame), relay);
+            }
+        }
+
+        @Override
+        public void onStatusChange() {
+            relayStatus = relays.status();
+            if (!relays.connected().isEmpty()) {
+                relaysDueAt = UdpEventLoop.nowMillis();
+            }
+            forEachConnection(connection -> {
+                if (connection.state().phase() != PathPhase.DIRECT) {
+                    connection.handle(new PathEvent.NetworkChanged());
+                }
+            });
+            announcements.schedule(0);
+            listener.onRelayChange();
+        }
+    }
+
+    /** Binds one {@link PeerConnection} to the sockets. */
+    private final class Peer implements PeerConnection.Environment {
+        private final Slot slot;
+        private final NodeId node;
+        private final long bits;
+        private final Endpoint proxyEndpoint;
+        private final UdpSocket proxy;
+        private final UdpEventLoop.Timer timer;
+        private final PeerConnection connection;
+        private boolean isCommitted;
+
+        // The peer's last direct message came from this endpoint to this socket, so packets to it leave from there.
+        private @Nullable Endpoint replyEndpoint;
+        private @Nullable UdpSocket replySocket;
+
+        Peer(Slot slot, NodeId node, long bits, PeerConnection.Config config) throws IOException {
+            this.slot = slot;
+            this.node = node;
+            this.bits = bits;
+            connection = new PeerConnection(self, node, config, this, holdBudget);
+            timer = loop.newTimer(connection::onTimer);
+            proxy = bindProxy(this::onProxyDatagram);
+            proxyEndpoint = Endpoint.of(proxy.localAddress());
+        }
+
+        Snapshot snapshot() {
+            long now = nowMillis();
+            PathState state = connection.state();
+            return new Snapshot(state, proxyEndpoint, now - connection.lastCheckReceivedAt(), now - state.since());
+        }
+
+        /** No other local program can send from WireGuard's port. */
+        private void onProxyDatagram(UdpSocket socket, ByteBuf packet, InetSocketAddress sender) {
+            if (sender.getPort() == slot.wireGuard().getPort()) {
+                connection.onPacketFromWireGuard(packet);
+            }
+        }
+
+        void onDirectMessage(StunMessage message, UdpSocket socket, InetSocketAddress sender) {
+            Endpoint endpoint = Endpoint.of(sender);
+            if (isCommitted && !endpoint.address().isLoopback()) {
+                connection.onStunMessage(message, new NetworkPath.Direct(endpoint), response -> {
+                    replyEndpoint = endpoint;
+                    replySocket = socket;
+                    socket.send(sender, response);
+                });
+            }
+        }
+
+        void onRelayedPayload(ByteBuf payload, NodeId relay) {
+            if (WireGuardMessageType.of(payload) != WireGuardMessageType.NONE) {
+                connection.onRelayedPacket(payload);
+            } else if (isCommitted) {
+                NetworkPath path = new NetworkPath.Relayed(relay);
+                StunMessage.parse(payload)
+                        .ifPresent(message -> connection.onStunMessage(
+                                message, path, response -> sendToPeer(path, Unpooled.wrappedBuffer(response))));
+            }
+        }
+
+        @Override
+        public long nowMillis() {
+            return UdpEventLoop.nowMillis();
+        }
+
+        @Override
+        public long checkIntervalMillis() {
+            long scaled = activeCount * CHECK_INTERVAL_MILLIS_PER_CONNECTION;
+            return Math.min(Math.max(scaled, MIN_CHECK_INTERVAL_MILLIS), PeerConnection.MAX_CHECK_INTERVAL_MILLIS);
+        }
+
+        @Override
+        public boolean isOverloaded() {
+            return SchedulingDelay.PROCESS.isStarved();
+        }
+
+        @Override
+        public List<NodeId> relays() {
+            return relays.connected();
+        }
+
+        @Override
+        public void sendToPeer(NetworkPath path, ByteBuf packet) {
+            if (path instanceof NetworkPath.Relayed relayed) {
+                relays.send(relayed.relay(), slot.id(), bits, packet);
+            } else {
+                Endpoint endpoint = ((NetworkPath.Direct) path).endpoint();
+                // The peer's firewall must be able to separate checks from WireGuard's packets.
+                slot.port()
+                        .prefer(endpoint.equals(replyEndpoint) ? replySocket : null)
+                        .sendUnbatched(endpoint.toSocketAddress(), packet);
+            }
+        }
+
+        @Override
+        public void sendToWireGuard(ByteBuf packet) {
+            proxy.send(slot.wireGuard(), packet);
+        }
+
+        @Override
+        public void schedule(long delayMillis) {
+            timer.schedule(delayMillis);
+        }
+
+        @Override
+        public void onTransition(PathState before, PathState after, PathEvent event) {
+            activeCount += (after.phase() == PathPhase.IDLE ? 0 : 1) - (before.phase() == PathPhase.IDLE ? 0 : 1);
+            boolean moved = before.phase() != after.phase() || !Objects.equals(before.path(), after.path());
+            if (moved) {
+                LOGGER.log(
+                        Level.DEBUG,
+                        "Connection to {0} ({1}) is {2}: {3}",
+                        node,
+                        slot.id(),
+                        after.phase(),
+                        after.path());
+            }
+            if (event instanceof PathEvent.CheckDue
+                    && after.checks().unanswered() >= VERIFY_RELAYS_AFTER
+                    && after.phase() != PathPhase.UNREACHABLE) {
+                relays.verify();
+            }
+            // A check on an idle connection suggests traffic that bypasses the agent.
+            boolean mayHaveTraffic = after.phase() == PathPhase.IDLE && event instanceof PathEvent.CheckReceived;
+            boolean becameSuspect = after.isSuspect() && !before.isSuspect();
+            if (!(event instanceof PathEvent.CountersRead) && (moved || mayHaveTraffic || becameSuspect)) {
+                listener.onConnectionChange(
+                        node,
+                        before.path() instanceof NetworkPath.Direct
+                                && !before.path().equals(after.path()));
+            }
+        }
+
+        void close() {
+            slot.peers().remove(bits);
+            activeCount -= connection.state().phase() == PathPhase.IDLE ? 0 : 1;
+            connection.discardHeld();
+            timer.cancel();
+            proxy.close();
+        }
+    }
+}

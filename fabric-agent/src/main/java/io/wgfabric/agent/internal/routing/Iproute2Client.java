@@ -1,0 +1,274 @@
+package io.wgfabric.agent.internal.routing;
+
+import io.wgfabric.agent.internal.system.ProcessRunner;
+import io.wgfabric.agent.internal.wireguard.IpRoute;
+import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
+import io.wgfabric.agent.internal.wireguard.WireGuardChange;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.protocol.internal.system.NetworkConfigException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Reads and changes network interfaces, addresses and routes with the iproute2 {@code ip} command. */
+public final class Iproute2Client {
+    private static final Pattern HEADER = Pattern.compile("\\d+: ([^:@ ]+)(?:@[^: ]+)?: <([A-Z0-9_,-]*)> mtu (\\d+)");
+    private static final Pattern OVERLAY_ADDRESS =
+            Pattern.compile("\\s*inet6? ([0-9a-f.:]+)/(?:32|128) .*scope global(?!.* deprecated).*");
+    private static final Pattern SOURCE = Pattern.compile(" src ([0-9a-f.:]+)");
+
+    /**
+     * A shell script that enables loose reverse path filtering. If that is not permitted, it prints the current modes.
+     */
+    private static final String LOOSE_RP_FILTER_SCRIPT =
+            "conf=/proc/sys/net/ipv4/conf; { echo 2 > \"$conf/$0/rp_filter\"; } 2>/dev/null"
+                    + " || cat \"$conf/$0/rp_filter\" \"$conf/all/rp_filter\"";
+
+    private static final int MAIN_METRIC = 1000;
+    private static final int SPARE_METRIC = 500;
+
+    private final ProcessRunner runner;
+
+    public Iproute2Client(ProcessRunner runner) {
+        this.runner = runner;
+    }
+
+    /** The up flag, MTU and overlay addresses of a network interface. */
+    public record LinkState(boolean up, int mtu, Set<Address> addresses) {}
+
+    /** The state and routes of a network interface, read by one {@code ip} call. */
+    public record LinkSnapshot(LinkState link, Map<Prefix, IpRoute> routes) {}
+
+    /** Returns the named interface, or null if it does not exist. */
+    public @Nullable LinkState find(String name) {
+        LinkSnapshot snapshot = query(List.of(name)).get(name);
+        return snapshot == null ? null : snapshot.link();
+    }
+
+    /**
+     * Reads the state and overlay routes of the named interfaces. Omits missing interfaces. Starts only one {@code ip}
+     * process.
+     */
+    public Map<String, LinkSnapshot> query(List<String> names) {
+        StringBuilder batch = new StringBuilder(128);
+        for (String name : names) {
+            batch.append("addr show dev ").append(name).append('\n');
+            batch.append("route show table all dev ").append(name).append('\n');
+        }
+        byte[] input = batch.toString().getBytes(StandardCharsets.US_ASCII);
+        ProcessRunner.Result result = runner.run(List.of("ip", "-force", "-batch", "-"), input);
+        if (!result.isSuccess() && !result.stderr().lines().allMatch(Iproute2Client::isMissingDeviceError)) {
+            checkSuccess(result, "cannot read the state of interface " + String.join(" and ", names));
+        }
+        return parse(result.text());
+    }
+
+    /**
+     * Returns whether a line of stderr merely reports a missing interface. The interface may have just been deleted.
+     */
+    private static boolean isMissingDeviceError(String line) {
+        return line.isBlank()
+                || line.contains("does not exist")
+                || line.contains("Cannot find device")
+                || line.startsWith("Command failed");
+    }
+
+    /** Parses the output of {@link #query}. Each interface has a header, indented details and one line per route. */
+    public static Map<String, LinkSnapshot> parse(String text) {
+        Map<String, LinkSnapshot> snapshots = new TreeMap<>();
+        LinkSnapshot current = null;
+        for (String line : text.lines().toList()) {
+            Matcher header = HEADER.matcher(line);
+            Matcher overlay = OVERLAY_ADDRESS.matcher(line);
+            if (header.lookingAt()) {
+                boolean up = List.of(header.group(2).split(",", -1)).contains("UP");
+                LinkState link = new LinkState(up, Integer.parseInt(header.group(3)), new TreeSet<>());
+                current = new LinkSnapshot(link, new TreeMap<>());
+                snapshots.put(header.group(1), current);
+            } else if (current == null) {
+                throw new NetworkConfigException(
+                        "cannot parse the output of 'ip addr show'; iproute2 4.0 or newer is required");
+            } else if (overlay.matches()) {
+                current.link().addresses().add(Address.parse(overlay.group(1)));
+            } else if (!line.startsWith(" ")) {
+                IpRoute route = parseRoute(line);
+                if (route != null) {
+                    current.routes().put(route.destination(), route);
+                }
+            }
+        }
+        return snapshots;
+    }
+
+    public boolean isKernelWireGuard(String name) {
+        ProcessRunner.Result result = runner.run("ip", "-d", "link", "show", "dev", name);
+        return result.isSuccess()
+                && result.text().lines().anyMatch(line -> line.strip().startsWith("wireguard"));
+    }
+
+    static @Nullable IpRoute parseRoute(String line) {
+        String target = line.strip().split(" ", 2)[0];
+        if (!line.contains(" table " + table(target.equals("default")) + ' ')) {
+            return null;
+        }
+        Prefix destination;
+        if (target.equals("default")) {
+            // IPv6 routes always show a router preference (RFC 4191); IPv4 routes never do.
+            destination = Prefix.parse(line.contains(" pref ") ? "::/0" : "0.0.0.0/0");
+        } else if (target.indexOf('/') >= 0) {
+            destination = Prefix.parse(target);
+        } else {
+            destination = Address.parse(target).toPrefix();
+        }
+        Matcher source = SOURCE.matcher(line);
+        return new IpRoute(destination, source.find() ? Address.parse(source.group(1)) : null);
+    }
+
+    /** Tries to create a kernel WireGuard interface. The caller must check the result. */
+    public ProcessRunner.Result addWireGuard(String name) {
+        return runner.run("ip", "link", "add", "dev", name, "type", "wireguard");
+    }
+
+    public void delete(String name) {
+        ProcessRunner.Result result = runner.run("ip", "link", "del", "dev", name);
+        if (!isMissing(result)) {
+            checkSuccess(result, "cannot delete interface " + name);
+        }
+    }
+
+    /** Sets an interface's addresses and MTU with one {@code ip} call. Returns whether every change succeeded. */
+    public boolean applyBatch(String name, List<WireGuardChange.LinkChange> settings) {
+        StringBuilder batch = new StringBuilder(256);
+        for (WireGuardChange.LinkChange setting : settings) {
+            if (setting instanceof WireGuardChange.AddAddress add) {
+                batch.append(addAddressCommand(name, add.address()));
+            } else {
+                batch.append(setMtuCommand(name, ((WireGuardChange.SetMtu) setting).mtu()));
+            }
+        }
+        return runBatch(batch.toString()).isSuccess();
+    }
+
+    private static String addAddressCommand(String name, Address address) {
+        return "addr replace " + address.toPrefix() + " dev " + name + (address.isV4() ? "\n" : " nodad\n");
+    }
+
+    private static String setMtuCommand(String name, int mtu) {
+        return "link set dev " + name + " mtu " + mtu + "\n";
+    }
+
+    private ProcessRunner.Result runBatch(String lines) {
+        return runner.run(List.of("ip", "-batch", "-"), lines.getBytes(StandardCharsets.US_ASCII));
+    }
+
+    public void addAddress(String name, Address address) {
+        ProcessRunner.Result result = runBatch(addAddressCommand(name, address));
+        if (!address.isV4() && !result.isSuccess() && result.stderr().contains("Permission denied")) {
+            throw new NetworkConfigException("cannot add address " + address + " to " + name
+                    + ": IPv6 is disabled; set net.ipv6.conf.default.disable_ipv6=0");
+        }
+        checkSuccess(result, "cannot add address " + address + " to " + name);
+    }
+
+    public void removeAddress(String name, Address address) {
+        ProcessRunner.Result result =
+                runner.run("ip", "addr", "del", address.toPrefix().toString(), "dev", name);
+        if (!result.stderr().contains("Cannot assign requested address")) {
+            checkSuccess(result, "cannot remove address " + address + " from " + name);
+        }
+    }
+
+    /**
+     * Lists exactly these subnets among an interface's addresses, with their network address. They add no subnet route,
+     * and are deprecated and limited in scope so that the host does not send from them.
+     */
+    public void setSubnets(String name, List<Prefix> subnets) {
+        StringBuilder batch = new StringBuilder("addr flush dev " + name + " deprecated\n");
+        subnets.forEach(subnet -> batch.append("addr replace " + subnet + " dev " + name
+                + " noprefixroute preferred_lft 0" + (subnet.isV4() ? " scope host\n" : " nodad\n")));
+        checkSuccess(runBatch(batch.toString()), "cannot add the subnets " + subnets + " to " + name);
+    }
+
+    public void setMtu(String name, int mtu) {
+        checkSuccess(runBatch(setMtuCommand(name, mtu)), "cannot set the MTU of " + name);
+    }
+
+    public ProcessRunner.Result bringUp(String name) {
+        return runner.run("ip", "link", "set", "dev", name, "up");
+    }
+
+    /**
+     * Enables loose reverse path filtering on the named interface. While a peer migrates between interfaces, its
+     * packets arrive on one that the route to their source does not use.
+     */
+    public void setLooseRpFilter(String name) {
+        ProcessRunner.Result result = runner.run("sh", "-c", LOOSE_RP_FILTER_SCRIPT, name);
+        List<String> modes = result.text().lines().map(String::strip).toList();
+        if (modes.contains("1") && !modes.contains("2")) {
+            throw new NetworkConfigException("the reverse path filter of " + name
+                    + " is strict and /proc/sys is not writable: set net.ipv4.conf.all.rp_filter=2 on this host");
+        }
+    }
+
+    /** Applies route changes in order. {@code names} holds the names of the main and spare interfaces. */
+    public void changeRoutes(List<String> names, List<WireGuardChange.RouteChange> changes) {
+        StringBuilder batch = new StringBuilder(64 * changes.size());
+        changes.forEach(change ->
+                batch.append(routeCommand(change, names.get(change.slot()))).append('\n'));
+        if (runBatch(batch.toString()).isSuccess()) {
+            return;
+        }
+        // The batch stopped at a failed change. Repeat the changes one by one to identify it. Removing a missing route
+        // is not an error.
+        for (WireGuardChange.RouteChange change : changes) {
+            String command = routeCommand(change, names.get(change.slot()));
+            ProcessRunner.Result result = runBatch(command + "\n");
+            boolean alreadyRemoved = change instanceof WireGuardChange.RemoveRoute
+                    && (result.stderr().contains("No such process")
+                            || result.stderr().contains("table does not exist"));
+            if (!alreadyRemoved) {
+                checkSuccess(result, "'ip " + command + "' failed");
+            }
+        }
+    }
+
+    /**
+     * Returns the {@code ip} command for a route change. The metrics let both interfaces have a route to the same
+     * destination, with the spare taking precedence, and avoid replacing other programs' routes.
+     */
+    private static String routeCommand(WireGuardChange.RouteChange change, String name) {
+        String table = " table " + table(change.destination().length() == 0);
+        if (change instanceof WireGuardChange.PutRoute put) {
+            String source = put.source() == null ? "" : " src " + put.source();
+            int metric = put.slot() == ObservedWireGuardState.MAIN ? MAIN_METRIC : SPARE_METRIC;
+            return "route replace " + put.destination() + " dev " + name + source + " metric " + metric + table;
+        }
+        return "route del " + change.destination() + " dev " + name + table;
+    }
+
+    private static int table(boolean defaultRoute) {
+        return defaultRoute ? PolicyRoutingRules.EXIT_TABLE : PolicyRoutingRules.OVERLAY_TABLE;
+    }
+
+    private static boolean isMissing(ProcessRunner.Result result) {
+        return !result.isSuccess()
+                && (result.stderr().contains("does not exist")
+                        || result.stderr().contains("Cannot find device"));
+    }
+
+    public static void checkSuccess(ProcessRunner.Result result, String message) {
+        if (!result.isSuccess()) {
+            String hint = result.stderr().contains("Operation not permitted")
+                    ? "; run as root or grant the process CAP_NET_ADMIN"
+                    : "";
+            throw new NetworkConfigException(message + ": " + result.errorMessage() + hint);
+        }
+    }
+}

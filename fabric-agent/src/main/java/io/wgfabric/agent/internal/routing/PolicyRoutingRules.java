@@ -1,0 +1,431 @@
+package io.wgfabric.agent.internal.routing;
+
+import io.wgfabric.agent.internal.system.ProcessRunner;
+import io.wgfabric.agent.internal.wireguard.RouteConfig;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.AddressRanges;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.protocol.internal.system.NetworkConfigException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Manages the policy routing rules (ip-rule(8)) that send overlay traffic into the WireGuard interfaces. Overlay routes
+ * are in a dedicated table, which is consulted before the host's tables and those of other VPNs:
+ *
+ * <ol>
+ *   <li>WireGuard's own packets bypass the table, so nothing is encrypted twice, whatever the approved routes and peer
+ *       endpoints. So do packets to non-routable and cloud metadata addresses that a subnet route includes.
+ *   <li>Packets from this node's overlay address use the table.
+ *   <li>Packets to a manager's underlay address, a manager's responses, and the agent's UDP packets bypass it. So do
+ *       packets to subnets that this host does not use, unless it relays them for other nodes.
+ *   <li>The host's own more specific routes take precedence. Packets from other nodes to this node's subnets use the
+ *       main table, even if another VPN captures the host's traffic.
+ *   <li>All other packets use the table. Each prefix has a fallback unreachable route there, so nothing leaves
+ *       unencrypted while the interface is missing.
+ * </ol>
+ *
+ * <p>With an exit node, a similar set of rules follows, after other programs' tables, for traffic that only the main
+ * table's default route matches.
+ *
+ * <p>WireGuard's packets are matched by source port, not by fwmark as in wg-quick. A strict reverse path filter then
+ * accepts the replies, because its lookup swaps the ports but has no mark.
+ *
+ * <p>The kernel inserts a rule without a priority, such as wg-quick's, before the second existing rule, which is ours.
+ * Such rules are moved to where they would be without the overlay.
+ *
+ * <p>Rules and routes use {@code protocol kernel}, because by default systemd-networkd removes all others when it
+ * starts.
+ *
+ * <p>Level-triggered and idempotent. Every step fails closed: an unreachable route is added before the rule that needs
+ * it and removed after it. Not thread-safe.
+ */
+public final class PolicyRoutingRules {
+    /** The routing table for overlay prefixes. It avoids wg-quick's tables (from 51820) and Tailscale's (52). */
+    static final int OVERLAY_TABLE = 5181;
+
+    /** The routing table for default routes through an exit node. */
+    static final int EXIT_TABLE = 5182;
+
+    /** The priority of the routing rule for WireGuard's own packets. Precedes strongSwan (220) and Tailscale (5210). */
+    private static final int PREF_WIREGUARD_BYPASS = 181;
+
+    private static final int PREF_OVERLAY_SOURCE = 182;
+    private static final int PREF_HOST_BYPASS = 183;
+    private static final int PREF_LOCAL_ROUTES = 184;
+    private static final int PREF_OVERLAY_LOOKUP = 185;
+    private static final int PREF_OVERLAY_END = 189;
+
+    /** The priority of the kernel's rule for the main table. */
+    private static final int PREF_MAIN = 32766;
+
+    private static final int PREF_EXIT_BYPASS = 5180;
+    private static final int PREF_EXIT_LOCAL_ROUTES = 5181;
+    private static final int PREF_EXIT_LOOKUP = 5182;
+    private static final int PREF_EXIT_END = 5183;
+
+    private static final Set<Integer> OWN_PRIORITIES = Set.of(
+            PREF_WIREGUARD_BYPASS,
+            PREF_OVERLAY_SOURCE,
+            PREF_HOST_BYPASS,
+            PREF_LOCAL_ROUTES,
+            PREF_OVERLAY_LOOKUP,
+            PREF_OVERLAY_END,
+            PREF_EXIT_BYPASS,
+            PREF_EXIT_LOCAL_ROUTES,
+            PREF_EXIT_LOOKUP,
+            PREF_EXIT_END);
+
+    /** The {@code ip route} options for an unreachable route. The high metric lets WireGuard routes win. */
+    private static final String UNREACHABLE_SUFFIX = " metric 20000 proto kernel table ";
+
+    /**
+     * A rule without effect. The reverse path filter sees a packet's ports only if some rule matches a protocol or port
+     * without {@code iif lo}. Otherwise it would drop the replies to packets that bypass a route because of their port.
+     */
+    private static final String ENABLE_PORT_MATCHING = "from all ipproto 17 nop";
+
+    private static final Pattern RULE = Pattern.compile("^(\\d+):\\s+(.*?)(?: \\[unresolved])?$");
+    private static final Pattern UNREACHABLE_ROUTE = Pattern.compile("^unreachable (\\S+).*");
+    private static final Pattern ON_LINK_GATEWAY =
+            Pattern.compile("^(?:default|nexthop) .*via ([0-9.]+) .*\\bonlink\\b.*");
+    private static final Pattern WIREGUARD_BYPASS_RULE =
+            Pattern.compile("ipproto 17 sport (\\d+) goto " + PREF_OVERLAY_END);
+    private static final Path PROC_IF_INET6 = Path.of("/proc/net/if_inet6");
+
+    private final ProcessRunner runner;
+    private final List<String> interfaces;
+
+    /** The rules and routes that this process has changed, in both address families. */
+    private final Set<String> ownChanges = new HashSet<>();
+
+    public PolicyRoutingRules(ProcessRunner runner, List<String> interfaces) {
+        this.runner = runner;
+        this.interfaces = List.copyOf(interfaces);
+    }
+
+    /** A policy routing rule as listed by {@code ip rule show}. */
+    record Rule(int priority, String text) {
+        private String command(String verb) {
+            return "rule " + verb + " pref " + priority + ' ' + text + (verb.equals("add") ? " protocol kernel" : "");
+        }
+
+        private boolean isOverlayLookup() {
+            return priority == PREF_OVERLAY_LOOKUP || priority == PREF_EXIT_LOOKUP;
+        }
+    }
+
+    /**
+     * The policy routing rules and unreachable routes that are installed on the host.
+     *
+     * @param rules the rules at the agent's priorities
+     * @param unreachable the prefixes with an unreachable route in the agent's tables; a /0 is in the exit node table
+     * @param foreignRules all other rules except the one at priority 0, in order
+     * @param onLinkGateways the gateways of the main table's default routes that are in none of the host's subnets
+     */
+    record RoutingState(
+            Set<Rule> rules, Set<Prefix> unreachable, List<Rule> foreignRules, Set<Address> onLinkGateways) {
+        static RoutingState parse(String text, boolean v4) {
+            Set<Rule> rules = new LinkedHashSet<>();
+            List<Rule> foreignRules = new ArrayList<>();
+            Set<Prefix> unreachable = new TreeSet<>();
+            Set<Address> gateways = new TreeSet<>();
+            for (String line : text.lines().map(String::strip).toList()) {
+                Matcher rule = RULE.matcher(line);
+                Matcher route = UNREACHABLE_ROUTE.matcher(line);
+                Matcher gateway = ON_LINK_GATEWAY.matcher(line);
+                if (rule.matches()) {
+                    Rule parsed = new Rule(Integer.parseInt(rule.group(1)), normalize(rule.group(2)));
+                    if (OWN_PRIORITIES.contains(parsed.priority())) {
+                        rules.add(parsed);
+                    } else if (parsed.priority() > 0) {
+                        foreignRules.add(parsed);
+                    }
+                } else if (route.matches()) {
+                    unreachable.add(parsePrefix(route.group(1), v4));
+                } else if (gateway.matches()) {
+                    gateways.add(Address.parse(gateway.group(1)));
+                }
+            }
+            return new RoutingState(rules, unreachable, foreignRules, gateways);
+        }
+
+        /**
+         * Returns {@code ip} commands that reorder other programs' routing rules. Those rules end up after the agent's
+         * rules.
+         */
+        private List<String> foreignRuleMoves() {
+            int newPriority = foreignRules.stream()
+                    .mapToInt(Rule::priority)
+                    .filter(priority -> priority > PREF_OVERLAY_END)
+                    .findFirst()
+                    .orElse(PREF_MAIN);
+            List<String> moves = new ArrayList<>();
+            int oldPriority = PREF_WIREGUARD_BYPASS;
+            for (int i = foreignRules.size() - 1; i >= 0; i--) {
+                Rule rule = foreignRules.get(i);
+                if (rule.priority() == oldPriority - 1) {
+                    oldPriority--;
+                    newPriority--;
+                    moves.add("rule add pref " + newPriority + ' ' + rule.text());
+                    moves.add(rule.command("del"));
+                }
+            }
+            return moves;
+        }
+
+        /**
+         * Replaces protocol names in a rule with numbers and strips the {@code [detached]} flag. Without
+         * /etc/protocols, as in minimal images, {@code ip} neither prints nor accepts protocol names.
+         */
+        private static String normalize(String rule) {
+            return rule.replace(" [detached]", "")
+                    .replace("ipproto udp ", "ipproto 17 ")
+                    .replace("ipproto tcp ", "ipproto 6 ")
+                    .replace("ipproto ipproto-", "ipproto ");
+        }
+
+        private static Prefix parsePrefix(String text, boolean v4) {
+            if (text.equals("default")) {
+                return Prefix.parse(v4 ? "0.0.0.0/0" : "::/0");
+            }
+            return text.indexOf('/') < 0 ? Address.parse(text).toPrefix() : Prefix.parse(text);
+        }
+    }
+
+    /**
+     * Installs the rules for both address families and removes obsolete ones. Rules of another cluster on this host are
+     * left unchanged.
+     *
+     * @throws NetworkConfigException if the kernel rejects a change; the routing then fails closed
+     */
+    public void apply(RouteConfig config) {
+        for (boolean v4 : Files.exists(PROC_IF_INET6) ? new boolean[] {true, false} : new boolean[] {true}) {
+            RoutingState state = show(config, v4);
+            // Claim the port rules, which an earlier agent process may have added, so that they can be removed later.
+            Set<Rule> bypassRules = new HashSet<>();
+            addUdpBypass(config.wireGuardPorts(), PREF_WIREGUARD_BYPASS, PREF_OVERLAY_END, bypassRules);
+            bypassRules.forEach(rule -> ownChanges.add(changeKey(rule.command("add"))));
+            List<String> changes = diff(config, v4, state, ownChanges, interfaces);
+            if (!changes.isEmpty()) {
+                changes.stream().map(PolicyRoutingRules::changeKey).forEach(ownChanges::add);
+                ProcessRunner.Result result = run(v4, changes);
+                // Another process of this node may have made the same changes concurrently.
+                if (!diff(config, v4, show(config, v4), ownChanges, interfaces).isEmpty()) {
+                    Iproute2Client.checkSuccess(result, "cannot update the policy routing rules");
+                    throw new NetworkConfigException("the kernel did not install the policy routing rules"
+                            + " as requested: Linux 4.17 or newer is required");
+                }
+            }
+        }
+    }
+
+    private RoutingState show(RouteConfig config, boolean v4) {
+        List<String> queries = new ArrayList<>(
+                List.of("rule show", "route show table " + OVERLAY_TABLE, "route show table " + EXIT_TABLE));
+        if (config.useExitNode() && v4) {
+            queries.add("route show default");
+        }
+        ProcessRunner.Result result = run(v4, queries);
+        if (!result.text().contains("lookup")) {
+            Iproute2Client.checkSuccess(result, "cannot list the policy routing rules");
+        }
+        return RoutingState.parse(result.text(), v4);
+    }
+
+    private ProcessRunner.Result run(boolean v4, List<String> lines) {
+        byte[] input = (String.join("\n", lines) + "\n").getBytes(StandardCharsets.US_ASCII);
+        return runner.run(List.of("ip", "-force", v4 ? "-4" : "-6", "-batch", "-"), input);
+    }
+
+    /** Returns a key that identifies the rule or route in an {@code ip} command. It omits the add or delete verb. */
+    private static String changeKey(String change) {
+        return change.replaceFirst("^(rule|route) \\S+ ", "").replace(" protocol kernel", "");
+    }
+
+    /**
+     * Returns the {@code ip} commands that turn the installed rules into the desired ones. Has no side effects.
+     *
+     * @param ownChanges the {@link #changeKey} of each change that this process has made
+     */
+    static List<String> diff(
+            RouteConfig config, boolean v4, RoutingState state, Set<String> ownChanges, List<String> interfaces) {
+        Set<Prefix> unreachable = unreachablePrefixes(config, v4);
+        Set<Rule> desired = desiredRules(config, v4, interfaces, state.onLinkGateways());
+        boolean soleOwner = state.rules().stream()
+                .allMatch(rule -> mayBeOwnRule(rule, config.wireGuardPorts())
+                        || ownChanges.contains(changeKey(rule.command("add"))));
+        List<String> changes = new ArrayList<>();
+        unreachable.stream()
+                .filter(network -> !state.unreachable().contains(network))
+                .forEach(network -> changes.add("route replace " + unreachableRoute(network)));
+        desired.stream()
+                .filter(rule -> !state.rules().contains(rule))
+                .forEach(rule -> changes.add(rule.command("add")));
+        state.rules().stream()
+                .filter(rule -> !desired.contains(rule))
+                .sorted(Comparator.comparing(rule -> !rule.isOverlayLookup()))
+                .map(rule -> rule.command("del"))
+                .filter(change -> soleOwner || (ownChanges.contains(changeKey(change)) && !isShared(change)))
+                .forEach(changes::add);
+        state.unreachable().stream()
+                .filter(network -> !unreachable.contains(network))
+                .map(network -> "route del " + unreachableRoute(network))
+                .filter(change -> soleOwner || ownChanges.contains(changeKey(change)))
+                .forEach(changes::add);
+        if (!desired.isEmpty()) {
+            changes.addAll(state.foreignRuleMoves());
+        }
+        return changes;
+    }
+
+    private static boolean mayBeOwnRule(Rule rule, Set<Integer> ports) {
+        Matcher matcher = WIREGUARD_BYPASS_RULE.matcher(rule.text());
+        return rule.priority() != PREF_WIREGUARD_BYPASS
+                || !matcher.find()
+                || ports.contains(Integer.parseInt(matcher.group(1)));
+    }
+
+    /** Returns whether the change affects a rule that all clusters on this host share. */
+    private static boolean isShared(String change) {
+        return change.endsWith(ENABLE_PORT_MATCHING)
+                || change.contains(" pref " + PREF_OVERLAY_LOOKUP + ' ')
+                || change.contains(" pref " + PREF_OVERLAY_END + ' ');
+    }
+
+    private static String unreachableRoute(Prefix network) {
+        return "unreachable " + network + UNREACHABLE_SUFFIX + (network.length() == 0 ? EXIT_TABLE : OVERLAY_TABLE);
+    }
+
+    private static Set<Prefix> unreachablePrefixes(RouteConfig config, boolean v4) {
+        Set<Prefix> unreachable = new TreeSet<>(config.pools(v4));
+        unreachable.addAll(config.remoteSubnets(v4));
+        if (config.useExitNode()) {
+            unreachable.add(Prefix.parse(v4 ? "0.0.0.0/0" : "::/0"));
+        }
+        return unreachable;
+    }
+
+    /**
+     * Returns the desired routing rules in the order in which they must be added. Goto targets come first and overlay
+     * lookups last. The manager bypass is not limited to TCP, because the agent uses a UDP socket to find its source
+     * address toward a manager.
+     */
+    private static Set<Rule> desiredRules(
+            RouteConfig config, boolean v4, List<String> interfaces, Set<Address> onLinkGateways) {
+        List<Prefix> overlayPrefixes = Stream.concat(config.pools(v4).stream(), config.remoteSubnets(v4).stream())
+                .toList();
+        Set<Rule> rules = new LinkedHashSet<>();
+        if (!overlayPrefixes.isEmpty()) {
+            rules.add(new Rule(PREF_OVERLAY_END, "from all nop"));
+            if (!config.remoteSubnets(v4).isEmpty()) {
+                rules.add(new Rule(PREF_WIREGUARD_BYPASS, ENABLE_PORT_MATCHING));
+            }
+            addUdpBypass(config.wireGuardPorts(), PREF_WIREGUARD_BYPASS, PREF_OVERLAY_END, rules);
+            Stream.concat(AddressRanges.NON_ROUTABLE.stream(), AddressRanges.METADATA.stream())
+                    .filter(range -> config.remoteSubnets(v4).stream().anyMatch(range::overlaps))
+                    .forEach(range -> rules.add(bypass(range, PREF_WIREGUARD_BYPASS, PREF_OVERLAY_END)));
+            for (Address address : config.addresses()) {
+                if (address.isV4() == v4) {
+                    rules.add(new Rule(PREF_OVERLAY_SOURCE, "from " + address + " lookup " + OVERLAY_TABLE));
+                }
+            }
+            String bypass = " goto " + PREF_OVERLAY_END;
+            for (Endpoint manager : config.managers()) {
+                if (overlayPrefixes.stream().anyMatch(network -> network.contains(manager.address()))) {
+                    rules.add(new Rule(PREF_HOST_BYPASS, "from all to " + manager.address() + " iif lo" + bypass));
+                }
+            }
+            addUdpBypass(config.agentPorts(), PREF_HOST_BYPASS, PREF_OVERLAY_END, rules);
+            for (int port : config.apiPorts()) {
+                rules.add(new Rule(PREF_HOST_BYPASS, "from all iif lo ipproto 6 sport " + port + bypass));
+            }
+            addLocalRouteRules(config, v4, rules);
+            addSubnetBypass(config.bypassedSubnets(v4), interfaces, rules);
+            for (Prefix network : config.localSubnets(v4)) {
+                for (String name : interfaces) {
+                    String match = "from all to " + show(network) + " iif " + name;
+                    rules.add(new Rule(PREF_LOCAL_ROUTES, match + " lookup main suppress_prefixlength 0"));
+                }
+            }
+            rules.add(new Rule(PREF_OVERLAY_LOOKUP, "from all lookup " + OVERLAY_TABLE));
+        }
+        if (config.useExitNode()) {
+            rules.add(new Rule(PREF_EXIT_END, "from all nop"));
+            rules.add(new Rule(PREF_EXIT_BYPASS, ENABLE_PORT_MATCHING));
+            addUdpBypass(config.wireGuardPorts(), PREF_EXIT_BYPASS, PREF_EXIT_END, rules);
+            addUdpBypass(config.agentPorts(), PREF_EXIT_BYPASS, PREF_EXIT_END, rules);
+            AddressRanges.METADATA.stream()
+                    .filter(range -> range.isV4() == v4)
+                    .forEach(range -> rules.add(bypass(range, PREF_EXIT_BYPASS, PREF_EXIT_END)));
+            for (Endpoint manager : config.managers()) {
+                if (manager.address().isV4() == v4) {
+                    String match = "from all to " + manager.address() + " iif lo dport " + manager.port();
+                    rules.add(new Rule(PREF_EXIT_BYPASS, match + " goto " + PREF_EXIT_END));
+                }
+            }
+            // A strict reverse path filter would drop the gateway's ARP requests if the route to it led into the
+            // tunnel.
+            onLinkGateways.forEach(gateway -> rules.add(bypass(gateway.toPrefix(), PREF_EXIT_BYPASS, PREF_EXIT_END)));
+            if (!config.exitDns().directNames().isEmpty()) {
+                // The leak guard redirects the queries for all other names.
+                rules.add(new Rule(PREF_EXIT_BYPASS, "from all iif lo ipproto 17 dport 53 goto " + PREF_EXIT_END));
+            }
+            rules.add(new Rule(PREF_EXIT_LOCAL_ROUTES, "from all lookup main suppress_prefixlength 0"));
+            rules.add(new Rule(PREF_EXIT_LOOKUP, "from all lookup " + EXIT_TABLE));
+        }
+        return rules;
+    }
+
+    private static Rule bypass(Prefix destination, int priority, int target) {
+        return new Rule(priority, "from all to " + show(destination) + " goto " + target);
+    }
+
+    /** Adds the rules that leave subnets to the host's own routes. Packets from a tunnel skip them. */
+    private static void addSubnetBypass(List<Prefix> subnets, List<String> interfaces, Set<Rule> rules) {
+        if (subnets.isEmpty()) {
+            return;
+        }
+        for (String name : interfaces) {
+            rules.add(new Rule(PREF_OVERLAY_SOURCE, "from all iif " + name + " goto " + PREF_LOCAL_ROUTES));
+        }
+        subnets.forEach(subnet -> rules.add(bypass(subnet, PREF_HOST_BYPASS, PREF_OVERLAY_END)));
+    }
+
+    private static void addUdpBypass(Set<Integer> sourcePorts, int priority, int target, Set<Rule> rules) {
+        for (int port : sourcePorts) {
+            rules.add(new Rule(priority, "from all iif lo ipproto 17 sport " + port + " goto " + target));
+        }
+    }
+
+    /**
+     * Adds the rules that give the host's own routes precedence over overlay routes. Within a pool, only directly
+     * attached subnets qualify, because other routes may have been pushed by another VPN. For a subnet route, any main
+     * table route that is at least as specific qualifies.
+     */
+    private static void addLocalRouteRules(RouteConfig config, boolean v4, Set<Rule> rules) {
+        for (Prefix subnet : config.attachedSubnetsInPools(v4)) {
+            rules.add(new Rule(PREF_LOCAL_ROUTES, "from all to " + show(subnet) + " lookup main"));
+        }
+        for (Prefix network : config.remoteSubnets(v4)) {
+            String lookup = " lookup main suppress_prefixlength " + (network.length() - 1);
+            rules.add(new Rule(PREF_LOCAL_ROUTES, "from all to " + show(network) + lookup));
+        }
+    }
+
+    private static String show(Prefix network) {
+        return network.length() == network.address().bits() ? network.address().toString() : network.toString();
+    }
+}

@@ -1,0 +1,120 @@
+package io.wgfabric.agent.internal.underlay;
+
+import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
+import io.wgfabric.agent.internal.wireguard.DesiredWireGuardState;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.protocol.internal.netmap.Netmap;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Tracks the non-overlay subnets of this host. One thread may refresh it at a time; any thread may read it. */
+public final class LocalNetworkMonitor {
+    private static final Logger LOGGER = System.getLogger(LocalNetworkMonitor.class.getName());
+    private static final Path IPV4_SYSCTL = Path.of("/proc/sys/net/ipv4/conf");
+    private static final Path IPV6_SYSCTL = Path.of("/proc/sys/net/ipv6/conf");
+
+    private static final int LEAK_CHECK_BATCH = 4;
+
+    private final @Nullable String interfaceName;
+    private volatile Set<Prefix> attached = Set.of();
+    private volatile Set<Prefix> physicalNetworks = Set.of();
+    private boolean wasIpv6Disabled;
+    private String lastLeak = "";
+    private int cursor;
+    private List<LocalSubnets.PoolOverlap> overlaps = List.of();
+
+    /** @param interfaceName the overlay interface, or null if the node has none, which disables monitoring */
+    public LocalNetworkMonitor(@Nullable String interfaceName) {
+        this.interfaceName = interfaceName;
+    }
+
+    /** Logs a warning once if packets to other nodes bypass the overlay. Each call checks a few nodes, round-robin. */
+    public void checkRouteLeaks(Netmap netmap, NodeId self) {
+        List<Netmap.Member> nodes = netmap.agents();
+        Set<NodeId> batch = new HashSet<>(Set.of(self));
+        cursor += lastLeak.isEmpty() ? LEAK_CHECK_BATCH : 0;
+        for (int i = 0; i < Math.min(LEAK_CHECK_BATCH, nodes.size()); i++) {
+            batch.add(nodes.get(Math.floorMod(cursor + i, nodes.size())).id());
+        }
+        String leak = hasHostInterface()
+                ? LocalSubnets.findRouteLeak(netmap.filterMembers(member -> batch.contains(member.id())), self)
+                        .orElse("")
+                : "";
+        if (!leak.isEmpty() && !leak.equals(lastLeak)) {
+            LOGGER.log(Level.WARNING, leak);
+        }
+        lastLeak = leak;
+    }
+
+    /** Rereads this host's subnets and logs each new overlap with the overlay address pools. */
+    public void refresh(Netmap netmap) {
+        if (interfaceName == null) {
+            return;
+        }
+        Set<String> overlayInterfaces = WireGuardBackendFactory.allInterfaces(interfaceName);
+        List<LocalSubnets.AttachedAddress> addresses = LocalSubnets.attached();
+        attached = LocalSubnets.networks(addresses, overlayInterfaces);
+        physicalNetworks = LocalSubnets.physicalNetworks(addresses, overlayInterfaces);
+        List<LocalSubnets.PoolOverlap> current = LocalSubnets.conflicts(netmap, addresses, overlayInterfaces);
+        for (String message : LocalSubnets.describeChanges(overlaps, current)) {
+            LOGGER.log(Level.WARNING, message);
+        }
+        overlaps = current;
+    }
+
+    /** Returns whether the OS has a network interface for the tunnel. False for an in-process tunnel. */
+    public boolean hasHostInterface() {
+        return interfaceName != null && Files.exists(IPV4_SYSCTL.resolve(interfaceName));
+    }
+
+    /** Returns whether the overlay interfaces of this host cannot have IPv6 addresses. */
+    public static boolean isIpv6Disabled(String interfaceName) {
+        return LocalSubnets.isIpv6Disabled(IPV6_SYSCTL, WireGuardBackendFactory.allInterfaces(interfaceName));
+    }
+
+    /** Like {@link #restrictToSupported}, but assumes that the host's setting has not changed since that call. */
+    public DesiredWireGuardState restrictAsBefore(DesiredWireGuardState desired) {
+        return wasIpv6Disabled ? desired.withoutIpv6() : desired;
+    }
+
+    /** Removes IPv6 from the desired WireGuard state if this host has IPv6 disabled. */
+    public DesiredWireGuardState restrictToSupported(DesiredWireGuardState desired) {
+        boolean needsIpv6 = !desired.addresses().stream().allMatch(Address::isV4);
+        boolean ipv6Disabled = needsIpv6 && interfaceName != null && isIpv6Disabled(interfaceName);
+        if (ipv6Disabled && !wasIpv6Disabled) {
+            String message = "IPv6 is disabled on this host (net.ipv6.conf.default.disable_ipv6);"
+                    + " using only IPv4 on the overlay";
+            LOGGER.log(Level.WARNING, message);
+        }
+        wasIpv6Disabled = ipv6Disabled;
+        return ipv6Disabled ? desired.withoutIpv6() : desired;
+    }
+
+    /** Returns the current addresses of this host, excluding overlay addresses. */
+    public Set<Address> addresses() {
+        Set<String> overlayInterfaces =
+                interfaceName == null ? Set.of() : WireGuardBackendFactory.allInterfaces(interfaceName);
+        return LocalSubnets.attached().stream()
+                .filter(entry -> !overlayInterfaces.contains(entry.interfaceName()))
+                .map(LocalSubnets.AttachedAddress::address)
+                .collect(Collectors.toUnmodifiableSet());
+    }
+
+    public Set<Prefix> attached() {
+        return attached;
+    }
+
+    /** Returns the subnets attached to non-tunnel interfaces. */
+    public Set<Prefix> physicalNetworks() {
+        return physicalNetworks;
+    }
+}

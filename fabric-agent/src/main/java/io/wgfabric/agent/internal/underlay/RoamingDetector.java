@@ -1,0 +1,63 @@
+package io.wgfabric.agent.internal.underlay;
+
+import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
+import io.wgfabric.agent.internal.wireguard.WireGuardChange;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.Address;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Detects that the address of this host or of a manager has changed. Peers learn a new address only from a packet sent
+ * from it, so a manager then sends announcements to all of them. They are repeated for a short period,
+ * because a new address often appears before its route. Performs no I/O; not thread-safe.
+ */
+public final class RoamingDetector {
+    private static final Duration ANNOUNCE_PERIOD = Duration.ofSeconds(5);
+    public static final Duration ANNOUNCE_INTERVAL = Duration.ofMillis(500);
+
+    private @Nullable Set<Address> addresses;
+    private Map<NodeId, Address> managers = Map.of();
+    private Instant announceUntil = Instant.MIN;
+
+    /** Records the current underlay addresses of this host and the managers. Returns whether any address changed. */
+    public boolean update(Set<Address> localAddresses, Map<NodeId, Address> managerAddresses, Instant now) {
+        boolean moved = (addresses != null && !localAddresses.equals(addresses)) || hasManagerMoved(managerAddresses);
+        addresses = localAddresses;
+        managers = managerAddresses;
+        if (moved) {
+            announceUntil = now.plus(ANNOUNCE_PERIOD);
+        }
+        return moved;
+    }
+
+    /** Returns whether the address of any of these managers has changed since the last {@link #update}. */
+    public boolean hasManagerMoved(Map<NodeId, Address> managerAddresses) {
+        return managerAddresses.entrySet().stream()
+                .anyMatch(manager -> !managers.getOrDefault(manager.getKey(), manager.getValue())
+                        .equals(manager.getValue()));
+    }
+
+    /**
+     * Returns changes that clear WireGuard's cached source addresses. Each change sets a peer's endpoint to its current
+     * value. Without them, {@code wireguard-go} 0.0.20220316 (Debian 12) keeps using a removed address for about 15 s
+     * and sends nothing.
+     */
+    public static List<WireGuardChange> resetEndpoints(ObservedWireGuardState actual) {
+        return Stream.of(ObservedWireGuardState.MAIN, ObservedWireGuardState.SPARE)
+                .flatMap(slot -> actual.slot(slot).peers().entrySet().stream()
+                        .flatMap(peer -> Stream.ofNullable(peer.getValue().endpoint())
+                                .<WireGuardChange>map(
+                                        endpoint -> new WireGuardChange.SetEndpoint(slot, peer.getKey(), endpoint))))
+                .toList();
+    }
+
+    public boolean isAnnouncing(Instant now) {
+        return now.isBefore(announceUntil);
+    }
+}

@@ -1,0 +1,112 @@
+package io.wgfabric.agent.internal.wireguard;
+
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.protocol.internal.crypto.PresharedKey;
+import java.util.Collections;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The desired WireGuard configuration for one remote node.
+ *
+ * <p>In a static pair, exactly one node is the initiator, and only it configures endpoints and a keepalive. The responder
+ * learns the endpoint from the handshake, so it cannot initiate one. Simultaneous initiations overwrite each other and
+ * stall traffic for 5 s or more. In an on-demand pair, the agents arbitrate handshakes and set all endpoints, and
+ * both are initiators.
+ *
+ * @param allowedIps its overlay addresses, a /32 and a /128, the same on both interfaces
+ * @param slot the index of the interface that should carry the node's traffic: 0 for main, 1 for spare
+ * @param keepaliveSeconds 1 to 65535, or 0 to keep the pair silent until the initiator sends
+ * @param mainPsk the pair's PSK on the main interface, or {@link PresharedKey#NONE}; null if not yet known, in which
+ *     case the peer is not configured there, except that an existing entry with a PSK is kept
+ * @param sparePsk the pair's PSK on the spare interface, with the same conventions
+ * @param onDemand whether the endpoints replace even those that WireGuard has learned
+ */
+public record DesiredPeer(
+        String nodeId,
+        Set<Prefix> allowedIps,
+        PublicKey mainKey,
+        @Nullable PublicKey spareKey,
+        int slot,
+        boolean initiator,
+        @Nullable Endpoint mainEndpoint,
+        @Nullable Endpoint spareEndpoint,
+        int keepaliveSeconds,
+        @Nullable PresharedKey mainPsk,
+        @Nullable PresharedKey sparePsk,
+        boolean onDemand) {
+
+    public DesiredPeer {
+        allowedIps = Collections.unmodifiableSet(new TreeSet<>(allowedIps));
+        if (slot != ObservedWireGuardState.MAIN && slot != ObservedWireGuardState.SPARE) {
+            throw new IllegalArgumentException(
+                    "slot must be 0 or 1 (a node has two WireGuard interfaces), got " + slot);
+        }
+        if (slot == ObservedWireGuardState.SPARE && spareKey == null) {
+            throw new IllegalArgumentException(
+                    "peer " + nodeId + " has no public key for its second WireGuard interface");
+        }
+        if (keepaliveSeconds < 0 || keepaliveSeconds > 65_535) {
+            throw new IllegalArgumentException(
+                    "keepalive must be between 0 and 65535 seconds, got " + keepaliveSeconds);
+        }
+    }
+
+    /** Creates a static peer without PSKs. */
+    public DesiredPeer(
+            String nodeId,
+            Set<Prefix> allowedIps,
+            PublicKey mainKey,
+            @Nullable PublicKey spareKey,
+            int slot,
+            boolean initiator,
+            @Nullable Endpoint mainEndpoint,
+            @Nullable Endpoint spareEndpoint,
+            int keepaliveSeconds) {
+        this(
+                nodeId,
+                allowedIps,
+                mainKey,
+                spareKey,
+                slot,
+                initiator,
+                mainEndpoint,
+                spareEndpoint,
+                keepaliveSeconds,
+                PresharedKey.NONE,
+                PresharedKey.NONE,
+                false);
+    }
+
+    DesiredPeer withoutIpv6() {
+        return new DesiredPeer(
+                nodeId,
+                allowedIps.stream().filter(Prefix::isV4).collect(Collectors.toSet()),
+                mainKey,
+                spareKey,
+                slot,
+                initiator,
+                mainEndpoint,
+                spareEndpoint,
+                keepaliveSeconds,
+                mainPsk,
+                sparePsk,
+                onDemand);
+    }
+
+    @Nullable PresharedKey psk(int slotIndex) {
+        return slotIndex == ObservedWireGuardState.MAIN ? mainPsk : sparePsk;
+    }
+
+    @Nullable PublicKey key(int slotIndex) {
+        return slotIndex == ObservedWireGuardState.MAIN ? mainKey : spareKey;
+    }
+
+    @Nullable Endpoint endpoint(int slotIndex) {
+        return slotIndex == ObservedWireGuardState.MAIN ? mainEndpoint : spareEndpoint;
+    }
+}

@@ -1,5 +1,0 @@
-/** The node agent, which joins the cluster, configures WireGuard, rotates keys and sends heartbeats. */
-@NullMarked
-package io.wgfabric.agent;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The relay protocol, and the client that keeps a node registered with every manager's relay. */
-@NullMarked
-package io.wgfabric.agent.relay;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Links, addresses, routes and policy routing rules, configured with iproute2. */
-@NullMarked
-package io.wgfabric.agent.routing;
-
-import org.jspecify.annotations.NullMarked;

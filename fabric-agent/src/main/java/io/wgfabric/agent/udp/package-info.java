@@ -1,5 +1,0 @@
-/** UDP sockets on an event loop, with the segmentation offload that relaying at tunnel speed needs. */
-@NullMarked
-package io.wgfabric.agent.udp;
-
-import org.jspecify.annotations.NullMarked;

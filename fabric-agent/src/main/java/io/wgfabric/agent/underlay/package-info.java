@@ -1,5 +1,0 @@
-/** The host's own networks: local addresses, MTU, endpoint discovery and roaming detection. */
-@NullMarked
-package io.wgfabric.agent.underlay;
-
-import org.jspecify.annotations.NullMarked;

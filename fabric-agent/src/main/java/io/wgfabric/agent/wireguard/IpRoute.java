@@ -1,8 +1,0 @@
-package io.wgfabric.agent.wireguard;
-
-import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.Prefix;
-import org.jspecify.annotations.Nullable;
-
-/** A route through one of this node's interfaces, with an optional preferred source address. */
-public record IpRoute(Prefix destination, @Nullable Address source) {}

@@ -1,4 +1,0 @@
-@NullMarked
-package io.wgfabric.agent.backend;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package io.wgfabric.agent.client;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package io.wgfabric.agent.dns;
-
-import org.jspecify.annotations.NullMarked;

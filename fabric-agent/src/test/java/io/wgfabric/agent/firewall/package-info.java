@@ -1,4 +1,0 @@
-@NullMarked
-package io.wgfabric.agent.firewall;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,58 @@
+package io.wgfabric.agent.internal.firewall;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.agent.internal.backend.WireGuardTestbed;
+import io.wgfabric.agent.internal.firewall.FirewallConflictDetector.Conflict;
+import io.wgfabric.agent.internal.firewall.FirewallConflictDetector.Hook;
+import io.wgfabric.agent.internal.system.ProcessRunner;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+class FirewallConflictDetectorTest {
+    private static final String FORWARD_DROP = "-P INPUT ACCEPT\n-P FORWARD DROP\n-P OUTPUT ACCEPT\n";
+
+    private static List<String> fixCommands(String program, String listing) {
+        return FirewallConflictDetector.findInIptables(program, listing, Set.of("wgf0", "wgf1")).stream()
+                .map(Conflict::fixCommand)
+                .toList();
+    }
+
+    @Test
+    void reportsForwardDropPolicyWithFixCommand() {
+        assertEquals(List.of(), fixCommands("iptables", "-P INPUT ACCEPT\n-P FORWARD ACCEPT\n"));
+        assertEquals(
+                List.of("iptables -I FORWARD -i wgf0 -j ACCEPT && iptables -I FORWARD -i wgf1 -j ACCEPT"),
+                fixCommands("iptables", FORWARD_DROP));
+        String oneAllowed = FORWARD_DROP + "-A FORWARD -i wgf0 -j ACCEPT\n";
+        assertEquals(List.of("iptables -I FORWARD -i wgf1 -j ACCEPT"), fixCommands("iptables", oneAllowed));
+        assertEquals(List.of(), fixCommands("iptables", oneAllowed + "-A FORWARD -i wgf1 -j ACCEPT\n"));
+        assertEquals(List.of(), fixCommands("iptables", FORWARD_DROP + "-N DOCKER-USER\n"));
+        assertEquals(
+                List.of("ufw route allow in on wgf1 && ufw route allow out on wgf1"),
+                fixCommands("ip6tables", oneAllowed + "-N ufw6-user-forward\n"));
+    }
+
+    /** Tests that the suggested commands resolve firewall conflicts. Runs them against real nftables. */
+    @Test
+    @Tag("host")
+    void detectsAndFixesNftablesDropChains() {
+        assertTrue(NftablesFirewall.isInstalled(), "'nft' is not installed");
+        try (WireGuardTestbed testbed = WireGuardTestbed.open()) {
+            WireGuardTestbed.Node node = testbed.add("n");
+            node.run("nft", "add table inet mine");
+            node.run("nft", "add chain inet mine in { type filter hook input priority 0; policy drop; }");
+            node.run("nft", "add chain inet mine through { type filter hook forward priority 0; policy drop; }");
+            ProcessRunner runner = new ProcessRunner(node.prefix());
+            List<Conflict> conflicts = FirewallConflictDetector.find(Set.of("wgf0", "wgf1"), runner);
+            assertEquals(
+                    List.of(Hook.INPUT, Hook.FORWARD),
+                    conflicts.stream().map(Conflict::hook).toList());
+            conflicts.forEach(conflict -> node.run("sh", "-c", conflict.fixCommand()));
+            assertEquals(List.of(), FirewallConflictDetector.find(Set.of("wgf0", "wgf1"), runner));
+        }
+    }
+}

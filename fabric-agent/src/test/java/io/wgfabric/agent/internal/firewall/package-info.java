@@ -1,0 +1,4 @@
+@NullMarked
+package io.wgfabric.agent.internal.firewall;
+
+import org.jspecify.annotations.NullMarked;

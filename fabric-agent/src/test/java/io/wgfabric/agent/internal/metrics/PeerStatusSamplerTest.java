@@ -1,0 +1,64 @@
+package io.wgfabric.agent.internal.metrics;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.node.TunnelStatus;
+import io.wgfabric.core.internal.presence.NodePresenceTracker;
+import io.wgfabric.protocol.internal.wire.Heartbeat;
+import java.time.Instant;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class PeerStatusSamplerTest {
+    private static List<TunnelStatus> reports(int count) {
+        return LongStream.range(0, count)
+                .mapToObj(bits -> TunnelStatus.direct(NodeId.of(bits), 1L))
+                .toList();
+    }
+
+    @Test
+    void onlyPathChangesNeedHeartbeat() {
+        PeerStatusSampler sampler = new PeerStatusSampler();
+        assertTrue(sampler.hasReported(List.of()));
+        assertEquals(reports(1), sampler.next(reports(1)));
+
+        assertTrue(sampler.hasReported(List.of(TunnelStatus.direct(NodeId.of(0), 99L))));
+        assertFalse(sampler.hasReported(List.of(TunnelStatus.unreachable(NodeId.of(0)))));
+        assertFalse(sampler.hasReported(List.of()));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 31, 32, 33, 62, 63, 64, 129, 999})
+    void managerLearnsExactlyTheActivePairs(int count) {
+        AtomicLong nanos = new AtomicLong();
+        NodePresenceTracker manager = new NodePresenceTracker(() -> Instant.EPOCH.plusNanos(nanos.incrementAndGet()));
+        reports(count).forEach(report -> manager.recordHeartbeat(report.other(), heartbeat(List.of())));
+        NodeId self = NodeId.of(count);
+        PeerStatusSampler sampler = new PeerStatusSampler();
+        Random random = new Random(count);
+        for (int percent : List.of(100, 90, 50, 0, 70, 95, 3, 100, 0)) {
+            List<TunnelStatus> active = reports(count).stream()
+                    .filter(report -> random.nextInt(100) < percent)
+                    .toList();
+            for (int sent = 0; !sampler.hasReported(active); sent++) {
+                assertTrue(sent <= active.size() / (Heartbeat.MAX_PAIRS - 1), "too many heartbeats");
+                manager.recordHeartbeat(self, heartbeat(sampler.next(active)));
+            }
+            assertEquals(active, manager.pairs(self));
+        }
+    }
+
+    private static Heartbeat heartbeat(List<TunnelStatus> pairs) {
+        return new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0, null, null, null, null, null, pairs)
+                .withOnDemand(true);
+    }
+}

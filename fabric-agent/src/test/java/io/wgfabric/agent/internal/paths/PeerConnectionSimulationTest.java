@@ -1,0 +1,226 @@
+package io.wgfabric.agent.internal.paths;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.protocol.internal.relay.StunMessage;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Runs both ends of a tunnel on a simulated clock, with seeded delays. */
+class PeerConnectionSimulationTest {
+    private static final int SEEDS = 300;
+
+    private enum Network {
+        OPEN,
+        TWO_NATS,
+        RELAY_ONLY,
+        ONE_WAY
+    }
+
+    private static SimulatedTunnel tunnel(Network network, int seed) {
+        Random random = new Random(seed);
+        SimulatedTunnel tunnel = new SimulatedTunnel(seed);
+        tunnel.directDelay = random.nextInt(80);
+        tunnel.relayDelay = 1L + random.nextInt(120);
+        tunnel.a.isBehindNat = network == Network.TWO_NATS;
+        tunnel.b.isBehindNat = network == Network.TWO_NATS;
+        tunnel.a.acceptsDirect = network != Network.RELAY_ONLY && network != Network.ONE_WAY;
+        tunnel.b.acceptsDirect = network != Network.RELAY_ONLY;
+        tunnel.run(random.nextInt(5_000));
+        return tunnel;
+    }
+
+    /** Sends packets from {@code a} at a fixed interval, and a packet back for each. */
+    private static void stream(SimulatedTunnel tunnel, long intervalMillis, long durationMillis) {
+        for (long elapsed = 0; elapsed < durationMillis; elapsed += intervalMillis) {
+            tunnel.a.send();
+            tunnel.b.send();
+            tunnel.run(intervalMillis);
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void simultaneousFirstPacketsDoNotCollide(Network network) {
+        for (int seed = 0; seed < SEEDS; seed++) {
+            SimulatedTunnel tunnel = tunnel(network, seed);
+            long skew = new Random(seed).nextInt(1 + seed % 3 * 150);
+            tunnel.after(seed % 2 == 0 ? skew : 0, tunnel.a::send);
+            tunnel.after(seed % 2 == 0 ? 0 : skew, tunnel.b::send);
+            tunnel.run(2_000);
+
+            assertEquals(Set.of(1), tunnel.a.received.keySet(), "seed " + seed);
+            assertEquals(Set.of(1), tunnel.b.received.keySet(), "seed " + seed);
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void pairFallsSilentAndWakesAgain(Network network) {
+        for (int seed = 0; seed < SEEDS; seed++) {
+            SimulatedTunnel tunnel = tunnel(network, seed);
+            assertEquals(0, tunnel.packetsSent);
+            tunnel.a.send();
+            tunnel.run(10_000);
+            PathPhase expected =
+                    network == Network.OPEN || network == Network.TWO_NATS ? PathPhase.DIRECT : PathPhase.RELAYED;
+            assertEquals(List.of(expected, expected), List.of(tunnel.a.phase(), tunnel.b.phase()), "seed " + seed);
+
+            tunnel.run(20_000);
+            int packets = tunnel.packetsSent;
+            tunnel.run(60_000);
+            assertEquals(packets, tunnel.packetsSent, "seed " + seed);
+
+            tunnel.b.send();
+            tunnel.run(1_000);
+            assertEquals(Set.of(1), tunnel.a.received.keySet(), "seed " + seed);
+        }
+    }
+
+    /** The two ends go idle at different times, and a packet may come at any moment in between. */
+    @ParameterizedTest
+    @EnumSource
+    void sporadicPacketsAreNeverLost(Network network) {
+        for (int seed = 0; seed < SEEDS / 10; seed++) {
+            SimulatedTunnel tunnel = tunnel(network, seed);
+            Random random = new Random(seed);
+            for (int i = 0; i < 50; i++) {
+                (random.nextBoolean() ? tunnel.a : tunnel.b).send();
+                tunnel.run(10_000 + random.nextInt(random.nextBoolean() ? 15_000 : 60_000));
+            }
+            assertEquals(50, tunnel.a.received.size() + tunnel.b.received.size(), "seed " + seed);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {10, 200, 1_000})
+    void failsOverAtAnyPacketRateAndReturnsWithoutLoss(int intervalMillis) {
+        for (int seed = 0; seed < SEEDS / 3; seed++) {
+            SimulatedTunnel tunnel = tunnel(Network.OPEN, seed);
+            stream(tunnel, intervalMillis, 4_000 + seed * 37L);
+            tunnel.a.acceptsDirect = seed % 3 == 0;
+            tunnel.b.acceptsDirect = seed % 3 == 1;
+            stream(tunnel, intervalMillis, 2_500);
+            int first = tunnel.a.send();
+            tunnel.b.send();
+            stream(tunnel, intervalMillis, 5_000);
+            assertEquals(PathPhase.RELAYED, tunnel.a.phase(), "seed " + seed);
+
+            tunnel.a.acceptsDirect = true;
+            tunnel.b.acceptsDirect = true;
+            stream(tunnel, intervalMillis, 12_000);
+            int last = tunnel.a.send();
+            tunnel.run(1_000);
+
+            assertEquals(
+                    List.of(PathPhase.DIRECT, PathPhase.DIRECT),
+                    List.of(tunnel.a.phase(), tunnel.b.phase()),
+                    "seed " + seed);
+            for (int number = first; number < last; number++) {
+                assertTrue(
+                        tunnel.a.received.containsKey(number) && tunnel.b.received.containsKey(number), "seed " + seed);
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void bothEndsCheckRarelyWhileOneIsOverloaded(Network network) {
+        int normal = packetsAfterConnecting(network, false);
+        int overloaded = packetsAfterConnecting(network, true);
+
+        assertTrue(overloaded < normal / 2, overloaded + " packets against " + normal);
+    }
+
+    private static int packetsAfterConnecting(Network network, boolean overloaded) {
+        SimulatedTunnel tunnel = tunnel(network, 1);
+        tunnel.a.overloaded = overloaded;
+        tunnel.a.send();
+        tunnel.run(3_000);
+        assertEquals(Set.of(1), tunnel.b.received.keySet());
+        int before = tunnel.packetsSent;
+        tunnel.run(30_000);
+        return tunnel.packetsSent - before;
+    }
+
+    @Test
+    void handshakeCompletesAlthoughTheInitiatorsAgentStalls() {
+        SimulatedTunnel tunnel = tunnel(Network.OPEN, 1);
+        tunnel.directDelay = 20;
+        tunnel.a.send();
+        tunnel.run(10);
+        tunnel.a.agentRuns = false;
+
+        tunnel.run(200);
+
+        assertEquals(Set.of(1), tunnel.b.received.keySet());
+    }
+
+    @Test
+    void reachesPeerWhoseAgentIsDown() {
+        SimulatedTunnel tunnel = tunnel(Network.OPEN, 1);
+        tunnel.b.agentRuns = false;
+        tunnel.a.send();
+        tunnel.run(1_500);
+        assertEquals(Set.of(1), tunnel.b.received.keySet());
+
+        stream(tunnel, 1_000, 60_000);
+        assertEquals(PathPhase.DIRECT, tunnel.a.phase());
+        assertEquals(61, tunnel.b.received.size());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 5, 100})
+    void oneWayStreamToIdlePeerWithoutAgentLosesNothing(int intervalMillis) {
+        SimulatedTunnel tunnel = tunnel(Network.OPEN, 1);
+        int sent = tunnel.a.send();
+        tunnel.run(30_000);
+        assertEquals(PathPhase.IDLE, tunnel.a.phase());
+        tunnel.b.agentRuns = false;
+
+        for (int elapsed = 0; elapsed < 2_000; elapsed += intervalMillis) {
+            sent = tunnel.a.send();
+            tunnel.run(intervalMillis);
+        }
+        tunnel.run(100);
+
+        assertEquals(sent, tunnel.b.received.size());
+    }
+
+    @Test
+    void reportsUnreachablePeerAndConnectsOnceItIsBack() {
+        SimulatedTunnel tunnel = tunnel(Network.RELAY_ONLY, 1);
+        tunnel.relayWorks = false;
+        tunnel.a.send();
+        tunnel.run(10_000);
+        assertEquals(PathPhase.UNREACHABLE, tunnel.a.phase());
+
+        tunnel.relayWorks = true;
+        tunnel.run(6_000);
+        assertEquals(Set.of(1), tunnel.b.received.keySet());
+    }
+
+    @Test
+    void ignoresCheckSignedWithAnotherKey() {
+        SimulatedTunnel tunnel = tunnel(Network.OPEN, 1);
+        var check =
+                new ConnectivityCheck(StunMessage.newTransaction(), ConnectivityCheck.Purpose.FAILOVER, null, false);
+        StunMessage forged = StunMessage.parse(check.encode(NodeId.of(2), NodeId.of(1), Bytes.sha256()))
+                .orElseThrow();
+        List<byte[]> responses = new ArrayList<>();
+
+        tunnel.a.connection.onStunMessage(forged, new NetworkPath.Relayed(NodeId.of(9)), responses::add);
+
+        assertEquals(List.of(), responses);
+        assertEquals(PathPhase.IDLE, tunnel.a.phase());
+    }
+}

@@ -1,0 +1,99 @@
+package io.wgfabric.agent.internal.underlay;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.node.NodeEndpoints.ReflexiveCandidate;
+import io.wgfabric.protocol.internal.system.WireGuardPorts;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class EndpointDiscoveryTest {
+    private static final List<Address> LOCAL = List.of(Address.parse("10.0.0.2"));
+    private static final List<String> MANAGERS = List.of("m1:7443", "m2:7443");
+    private static final NodeEndpoints PUBLISHED = new NodeEndpoints(LOCAL, 51820, 51821);
+
+    private final EndpointDiscovery discovery = new EndpointDiscovery();
+
+    private Optional<NodeEndpoints> confirmed(NodeEndpoints published) {
+        Optional<NodeEndpoints> first = discovery.pollUpdate(LOCAL, WireGuardPorts.of(PUBLISHED), true, published);
+        assertTrue(first.isEmpty(), "an endpoint seen only once must not be reported");
+        return discovery.pollUpdate(LOCAL, WireGuardPorts.of(PUBLISHED), true, published);
+    }
+
+    @Test
+    void nodeObservedAtLocalAddressIsNotBehindNat() {
+        discovery.observe("m1:7443", Endpoint.parse("10.0.0.2:51820"));
+        assertTrue(confirmed(PUBLISHED).isEmpty());
+        assertTrue(discovery.nextManagerToQuery(MANAGERS, LOCAL).isEmpty());
+    }
+
+    @Test
+    void reportsFirstObservationAndQueriesSecondManager() {
+        discovery.observe("m1:7443", Endpoint.parse("192.0.2.9:4000"));
+        assertEquals(Optional.of("m2:7443"), discovery.nextManagerToQuery(MANAGERS, LOCAL));
+        NodeEndpoints reported = confirmed(PUBLISHED).orElseThrow();
+        assertEquals(new ReflexiveCandidate(Endpoint.parse("192.0.2.9:4000"), true), reported.reflexive());
+        assertFalse(discovery.hasPendingUpdate(reported));
+    }
+
+    @Test
+    void differentPortsIndicateEndpointDependentMapping() {
+        discovery.observe("m1:7443", Endpoint.parse("192.0.2.9:4000"));
+        discovery.observe("m2:7443", Endpoint.parse("192.0.2.9:4001"));
+        ReflexiveCandidate reported = confirmed(PUBLISHED).orElseThrow().reflexive();
+        assertEquals(new ReflexiveCandidate(Endpoint.parse("192.0.2.9:4000"), false), reported);
+        assertTrue(discovery.nextManagerToQuery(MANAGERS, LOCAL).isEmpty());
+    }
+
+    @Test
+    void newMappingDiscardsStaleObservations() {
+        discovery.observe("m1:7443", Endpoint.parse("192.0.2.9:4000"));
+        discovery.observe("m2:7443", Endpoint.parse("192.0.2.9:4000"));
+        NodeEndpoints before = confirmed(PUBLISHED).orElseThrow();
+        discovery.observe("m1:7443", Endpoint.parse("192.0.2.9:5000"));
+        NodeEndpoints after = confirmed(before).orElseThrow();
+        assertEquals(new ReflexiveCandidate(Endpoint.parse("192.0.2.9:5000"), true), after.reflexive());
+    }
+
+    @Test
+    void keepsPublishedEndpointWithoutObservations() {
+        NodeEndpoints before =
+                new NodeEndpoints(LOCAL, 51820, 51821, new ReflexiveCandidate(Endpoint.parse("192.0.2.9:1"), true));
+        assertTrue(confirmed(before).isEmpty());
+        discovery.observe("m1:7443", null);
+        assertFalse(discovery.hasObservations());
+    }
+
+    @Test
+    void clearsReflexiveEndpointAfterLeavingNat() {
+        NodeEndpoints before =
+                new NodeEndpoints(LOCAL, 51820, 51821, new ReflexiveCandidate(Endpoint.parse("192.0.2.9:1"), true));
+        discovery.observe("m1:7443", Endpoint.parse("10.0.0.2:51820"));
+        assertEquals(PUBLISHED, confirmed(before).orElseThrow());
+    }
+
+    @Test
+    void configuredAddressDisablesNatDetection() {
+        discovery.observe("m1:7443", Endpoint.parse("192.0.2.9:4000"));
+        assertTrue(discovery
+                .pollUpdate(LOCAL, WireGuardPorts.of(PUBLISHED), false, PUBLISHED)
+                .isEmpty());
+        assertTrue(discovery
+                .pollUpdate(LOCAL, WireGuardPorts.of(PUBLISHED), false, PUBLISHED)
+                .isEmpty());
+    }
+
+    @Test
+    void clampsMtuToLinkMtuAndIpv6Minimum() {
+        assertEquals(1420, MtuCalculator.clamp(1420, 1500));
+        assertEquals(1420, MtuCalculator.clamp(1420, 9000));
+        assertEquals(1412, MtuCalculator.clamp(1420, 1492));
+        assertEquals(1280, MtuCalculator.clamp(1420, 1300));
+    }
+}

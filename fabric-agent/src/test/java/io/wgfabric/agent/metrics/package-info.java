@@ -1,4 +1,0 @@
-@NullMarked
-package io.wgfabric.agent.metrics;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package io.wgfabric.agent.paths;
-
-import org.jspecify.annotations.NullMarked;

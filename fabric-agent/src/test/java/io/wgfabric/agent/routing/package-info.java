@@ -1,4 +1,0 @@
-@NullMarked
-package io.wgfabric.agent.routing;
-
-import org.jspecify.annotations.NullMarked;

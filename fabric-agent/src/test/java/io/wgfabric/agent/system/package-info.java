@@ -1,4 +1,0 @@
-@NullMarked
-package io.wgfabric.agent.system;
-
-import org.jspecify.annotations.NullMarked;

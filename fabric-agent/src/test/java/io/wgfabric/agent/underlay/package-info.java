@@ -1,4 +1,0 @@
-@NullMarked
-package io.wgfabric.agent.underlay;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Tests for the WireGuard data plane, using a fake backend or real interfaces in network namespaces. */
-@NullMarked
-package io.wgfabric.agent.wireguard;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,383 @@
+package io.wgfabric.manager.internal.server;
+
+import static io.wgfabric.cli.CapturedCliResult.assertExitCode;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.cli.CapturedCliResult;
+import io.wgfabric.manager.internal.rest.FaultInjectingLog;
+import io.wgfabric.manager.internal.storage.DataDirectory;
+import io.wgfabric.manager.internal.storage.ServerSettings;
+import io.wgfabric.protocol.internal.client.ControlPlaneClient;
+import io.wgfabric.protocol.internal.client.ControlPlaneException;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import tools.jackson.databind.JsonNode;
+
+@Timeout(90)
+class ManagerServerTest extends ClusterTestBase {
+    @Test
+    void threeManagersConvergeOnSameState() throws Exception {
+        ManagerServer first = cluster.init("m1");
+        String token = TestCluster.issueToken(first, NodeRole.MGMT, 2);
+        ManagerServer second = cluster.join("m2", token);
+        ManagerServer third = cluster.join("m3", token);
+
+        await().until(() -> first.fabric().log().status().voters().size() == 3);
+        await().until(() -> view(third).revision().equals(view(first).revision()));
+        assertEquals(view(first).digest(), view(third).digest());
+        List<List<Address>> addresses =
+                view(second).nodes().stream().map(node -> node.addresses()).toList();
+        assertEquals(6, addresses.stream().flatMap(List::stream).distinct().count());
+        JsonNode status = cluster.operatorClient("m3").call("GET", "/v1/status", null, JsonNode.class);
+        assertTrue(status.path("engine").asString().matches("jgroups-raft \\d.+"), status.toString());
+        assertEquals("m3", status.path("manager").path("name").asString());
+        assertEquals("m1", status.path("leader").path("name").asString());
+    }
+
+    @Test
+    void clusterSurvivesLeaderRestart() throws Exception {
+        ManagerServer first = cluster.init("m1");
+        String token = TestCluster.issueToken(first, NodeRole.MGMT, 2);
+        ManagerServer second = cluster.join("m2", token);
+        cluster.join("m3", token);
+        await().until(() -> second.fabric().log().status().voters().size() == 3);
+        first.close();
+
+        ControlPlaneClient client = cluster.operatorClient("m2");
+        JsonNode created = client.call("POST", "/v1/tokens", Map.of("role", "peer"), JsonNode.class);
+        ManagerServer restarted = cluster.run("m1");
+
+        assertEquals(first.self().id(), restarted.self().id());
+        await().until(() -> view(restarted).tokens().stream()
+                .anyMatch(replicated ->
+                        replicated.id().text().equals(created.path("id").asString())));
+        await().until(() -> view(restarted).digest().equals(view(second).digest()));
+    }
+
+    @Test
+    void restartedManagerPublishesNewAddress() throws Exception {
+        ManagerServer server = cluster.init("m1");
+        server.close();
+        ServerSettings newSettings = TestCluster.settings("m1");
+
+        try (ManagerServer restarted =
+                ManagerServer.run(cluster.dataDirectory("m1"), newSettings, TestCluster.environment())) {
+            String api = "127.0.0.1:" + newSettings.port();
+            await().until(() -> restarted.self().services() != null
+                    && restarted.self().services().api().equals(api));
+            assertEquals(newSettings, ManagerServer.settings(cluster.dataDirectory("m1")));
+        }
+    }
+
+    @Test
+    void removedManagerStops() throws Exception {
+        ManagerServer first = cluster.init("m1");
+        ManagerServer second = cluster.joinManager("m2", first);
+
+        cluster.operatorClient("m1").call("DELETE", "/v1/nodes/m2", null, Void.class);
+
+        assertTrue(second.awaitStop());
+        await().until(() -> first.fabric().log().status().voters().size() == 1);
+    }
+
+    @Test
+    @Tag("integration")
+    void partitionedManagerDetectsRemovalAndStops() throws Exception {
+        ManagerServer first = cluster.init("m1");
+        String token = TestCluster.issueToken(first, NodeRole.MGMT, 2);
+        cluster.join("m2", token);
+        AtomicBoolean partitioned = new AtomicBoolean();
+        ReplicatedLogFactory partitionable = config -> ReplicatedLogFactory.overTcp(new ReplicatedLogFactory.LogConfig(
+                config.cluster(),
+                config.epoch(),
+                config.self(),
+                config.bind(),
+                config.advertised(),
+                config.directory(),
+                config.managers(),
+                config.tls(),
+                chain -> partitioned.get()
+                        ? Optional.empty()
+                        : config.identities().apply(chain),
+                config.memberFilter(),
+                config.sourceFilter()));
+        ManagerServer third = cluster.join("m3", token, TestCluster.environment(partitionable));
+        partitioned.set(true);
+        await().until(() -> third.fabric().log().status().connected().size() == 1);
+
+        cluster.operatorClient("m1").call("DELETE", "/v1/nodes/m3", null, Void.class);
+
+        assertTrue(third.awaitStop());
+        assertEquals(
+                3, view(third).nodes().size(), "the partitioned manager should not have replicated its own removal");
+    }
+
+    @Test
+    @Tag("integration")
+    void managerThatMissedDemotionStopsOnceLeaderExists() throws Exception {
+        List<FaultInjectingLog> logs = new ArrayList<>();
+        try (ManagerServer first = cluster.init("m1", faultInjectingEnvironment(logs))) {
+            ManagerServer second = cluster.join(
+                    "m2", TestCluster.issueToken(first, NodeRole.MGMT, 1), faultInjectingEnvironment(logs));
+            FutureTask<Boolean> stopResult = new FutureTask<>(second::awaitStop);
+            new Thread(stopResult).start();
+            logs.get(1).fallBehind();
+            cluster.operatorClient("m1").call("DELETE", "/v1/nodes/m2", null, Void.class);
+            await().until(() -> first.fabric().log().status().voters().size() == 1);
+
+            logs.get(0).loseLeader();
+            assertThrows(
+                    TimeoutException.class,
+                    () -> stopResult.get(15, TimeUnit.SECONDS),
+                    "the removed manager should keep running while its vote may be needed");
+            logs.get(0).restoreQuorum();
+
+            assertTrue(
+                    stopResult.get(30, TimeUnit.SECONDS),
+                    "the removed manager should stop before the one-minute demotion timeout");
+            assertEquals(1, view(second).nodes().size(), "the removed manager should have applied its own removal");
+        }
+    }
+
+    private static ManagerDependencies faultInjectingEnvironment(List<FaultInjectingLog> logs) {
+        return TestCluster.environment(config -> {
+            FaultInjectingLog log = new FaultInjectingLog(ReplicatedLogFactory.overTcp(config));
+            logs.add(log);
+            return log;
+        });
+    }
+
+    @Test
+    void secretFilesAreOwnerOnly() throws Exception {
+        cluster.init("m1");
+
+        for (String secret : List.of("sealing.key", "operator.json", "node/tls.key", "node/wireguard.json", "lock")) {
+            assertEquals("rw-------", permissions(secret), secret);
+        }
+        for (String directory : List.of("", "node", "raft")) {
+            assertEquals("rwx------", permissions(directory), directory);
+        }
+    }
+
+    private String permissions(String file) throws IOException {
+        Path path = cluster.dataDirectory("m1").resolve(file);
+        return PosixFilePermissions.toString(Files.getPosixFilePermissions(path));
+    }
+
+    private static ManagerServer init(Path directory, ServerSettings settings) throws IOException {
+        return ManagerServer.init(directory, settings, TestCluster.pools(), TestCluster.environment());
+    }
+
+    @Test
+    void rejectedJoinLeavesNoFiles() throws Exception {
+        ManagerServer first = cluster.init("m1");
+        String token = TestCluster.issueToken(first, NodeRole.MGMT, 1);
+        String altered = token.substring(0, token.length() - 6) + "AAAAAA";
+
+        ControlPlaneException error = assertThrows(ControlPlaneException.class, () -> cluster.join("m2", altered));
+
+        assertEquals("token-malformed", error.slug());
+        assertFalse(Files.exists(cluster.dataDirectory("m2")));
+        assertEquals(1, view(first).nodes().size());
+    }
+
+    @Test
+    void rejectsPeerTokenForManagerJoin() throws Exception {
+        ManagerServer first = cluster.init("m1");
+        String token = TestCluster.issueToken(first, NodeRole.PEER, 1);
+
+        ControlPlaneException error = assertThrows(ControlPlaneException.class, () -> cluster.join("m2", token));
+
+        assertEquals("token-wrong-role", error.slug());
+        assertFalse(Files.exists(cluster.dataDirectory("m2")));
+    }
+
+    @Test
+    void detectsPortConflictBeforeWritingFiles() throws Exception {
+        ServerSettings settings = TestCluster.settings("m1");
+        try (ServerSocket occupied = new ServerSocket(settings.port(), 1, InetAddress.getLoopbackAddress())) {
+            String port = "TCP port " + occupied.getLocalPort();
+            assertFailure(IOException.class, port, () -> init(cluster.dataDirectory("m1"), settings));
+        }
+        assertFalse(Files.exists(cluster.dataDirectory("m1")));
+    }
+
+    @Test
+    void initRejectsExistingDataDirectory() throws Exception {
+        cluster.init("m1").close();
+
+        assertFailure(IOException.class, "fabric server run", () -> cluster.init("m1"));
+        assertTrue(Files.exists(cluster.dataDirectory("m1").resolve("settings.json")));
+    }
+
+    /** Creates the data directory of a manager that was killed during initialization. */
+    private void simulateInterruptedInit(String name) throws Exception {
+        cluster.init(name).close();
+        for (String fileName : List.of("settings.json", "operator.json", "managers.json")) {
+            Files.deleteIfExists(cluster.dataDirectory(name).resolve(fileName));
+        }
+    }
+
+    @Test
+    void interruptedInitCanBeRetried() throws Exception {
+        simulateInterruptedInit("m1");
+        String oldIdentity = Files.readString(cluster.dataDirectory("m1").resolve("node/node.json"));
+
+        ManagerServer restarted = cluster.init("m1");
+
+        assertEquals(1, view(restarted).nodes().size());
+        assertNotEquals(
+                oldIdentity, Files.readString(cluster.dataDirectory("m1").resolve("node/node.json")));
+    }
+
+    @Test
+    void initDoesNotOverwriteManagerWithMissingSettings() throws Exception {
+        cluster.init("m1").close();
+        Path dataDirectory = cluster.dataDirectory("m1");
+        Files.delete(dataDirectory.resolve("settings.json"));
+        Files.writeString(dataDirectory.resolve("managers.json"), "{}");
+
+        assertFailure(IOException.class, "settings.json is missing", () -> cluster.init("m1"));
+        assertTrue(Files.exists(dataDirectory.resolve("raft")));
+        assertTrue(Files.exists(dataDirectory.resolve("node/node.json")));
+    }
+
+    @Test
+    void preservesPendingJoin() throws Exception {
+        Path node = Files.createDirectories(cluster.dataDirectory("m1").resolve("node"));
+        Files.writeString(node.resolve("joining.json"), "{}");
+
+        try (DataDirectory directory = DataDirectory.create(cluster.dataDirectory("m1"))) {
+            assertFalse(directory.identityStore().hasJoined());
+        }
+        assertTrue(Files.exists(node.resolve("joining.json")));
+    }
+
+    @Test
+    void stopsAndReportsCauseWhenReplicaHalts() throws Exception {
+        List<FaultInjectingLog> logs = new ArrayList<>();
+        try (ManagerServer server = cluster.init("m1", faultInjectingEnvironment(logs))) {
+            logs.get(0).halt(new IOException("no space left"));
+
+            assertFalse(server.awaitStop());
+            assertEquals(
+                    "no space left", Objects.requireNonNull(server.haltCause()).getMessage());
+        }
+        assertTrue(Files.exists(cluster.dataDirectory("m1").resolve("settings.json")));
+    }
+
+    @Test
+    void rejectsWritesAndMarksReadsStaleWithoutQuorum() throws Exception {
+        List<FaultInjectingLog> logs = new ArrayList<>();
+        try (ManagerServer server = cluster.init("m1", faultInjectingEnvironment(logs))) {
+            logs.get(0).loseQuorum("a majority of the managers is unreachable");
+            for (String[] readCommand :
+                    new String[][] {{"node", "list"}, {"node", "show", "m1"}, {"token", "list"}, {"audit"}}) {
+                CapturedCliResult read = CapturedCliResult.executeIn(cluster.dataDirectory("m1"), readCommand);
+                assertExitCode(0, read);
+                assertTrue(read.err().startsWith("fabric: warning: this response may be stale"), read.err());
+                assertEquals(1, read.err().lines().count());
+            }
+            long startNanos = System.nanoTime();
+
+            CapturedCliResult write =
+                    CapturedCliResult.executeIn(cluster.dataDirectory("m1"), "token", "create", "--role", "peer");
+            assertExitCode(1, write);
+            assertEquals(
+                    "fabric: a majority of the managers is unreachable; if"
+                            + " the unreachable managers are permanently lost, run: fabric server recover",
+                    write.err().strip());
+            assertTrue(
+                    System.nanoTime() - startNanos < Duration.ofSeconds(5).toNanos(),
+                    "the write should fail within 5 s instead of being retried");
+            assertEquals("m1", server.settings().name());
+        }
+    }
+
+    @Test
+    void joinWaitsForLeader() throws Exception {
+        List<FaultInjectingLog> logs = new ArrayList<>();
+        try (ManagerServer server = cluster.init("m1", faultInjectingEnvironment(logs))) {
+            String token = TestCluster.issueToken(server, NodeRole.PEER, 1);
+            FaultInjectingLog log = logs.get(0);
+            log.loseQuorum("a majority of the managers is unreachable");
+            CompletableFuture<TestPeer> joining =
+                    CompletableFuture.supplyAsync(unchecked(() -> TestPeer.join(cluster.dataDirectory("p1"), token)));
+            await().until(() -> log.rejectionCount() > 2);
+            log.restoreQuorum();
+
+            assertEquals(
+                    "p1",
+                    joining.get(60, TimeUnit.SECONDS).store().identity().name().text());
+            assertEquals(2, view(server).nodes().size());
+        }
+    }
+
+    @Test
+    void rejectsDataDirectoryInUse() throws Exception {
+        cluster.init("m1");
+
+        assertFailure(IOException.class, "in use", () -> runFirstManagerAs("m1"));
+    }
+
+    private void runFirstManagerAs(String name) throws IOException {
+        ManagerServer.run(cluster.dataDirectory("m1"), TestCluster.settings(name), TestCluster.environment());
+    }
+
+    @Test
+    void failsIfDataDirectoryCannotBeCreated() throws Exception {
+        Path file = Files.writeString(root.resolve("file"), "not a directory");
+
+        assertThrows(IOException.class, () -> init(file.resolve("data"), TestCluster.settings("m1")));
+    }
+
+    @Test
+    void failedInitRemovesOnlyItsOwnFiles() throws Exception {
+        Path dataDirectory = cluster.dataDirectory("m1");
+        Files.createDirectory(dataDirectory);
+        Files.writeString(dataDirectory.resolve("mine.txt"), "unrelated file");
+
+        ManagerDependencies broken = TestCluster.environment(config -> {
+            throw new IllegalStateException("simulated log failure");
+        });
+        assertThrows(IllegalStateException.class, () -> cluster.init("m1", broken));
+
+        try (Stream<Path> remaining = Files.list(dataDirectory)) {
+            assertEquals(List.of(dataDirectory.resolve("mine.txt")), remaining.toList());
+        }
+    }
+
+    @Test
+    void rejectsNameChangeOnRestart() throws Exception {
+        cluster.init("m1").close();
+
+        assertThrows(IOException.class, () -> runFirstManagerAs("m9"));
+        assertEquals("m1", ManagerServer.settings(cluster.dataDirectory("m1")).name());
+    }
+}

@@ -1,5 +1,0 @@
-/** JSON serialization of commands, outcomes, snapshots and API messages. */
-@NullMarked
-package io.wgfabric.core.codec;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Join tokens, certificates, signatures and the encryption of cluster secrets. */
-@NullMarked
-package io.wgfabric.core.crypto;
-
-import org.jspecify.annotations.NullMarked;

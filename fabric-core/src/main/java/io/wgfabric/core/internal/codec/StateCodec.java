@@ -1,0 +1,137 @@
+package io.wgfabric.core.internal.codec;
+
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandOutcome;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.internal.state.CommandRegistry;
+import io.wgfabric.core.internal.state.model.CommandEnvelope;
+import io.wgfabric.core.internal.state.model.FabricState;
+import io.wgfabric.protocol.internal.codec.CodecException;
+import io.wgfabric.protocol.internal.codec.Json;
+import java.nio.charset.StandardCharsets;
+import java.util.Objects;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.DatabindContext;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.annotation.JsonTypeIdResolver;
+import tools.jackson.databind.exc.InvalidTypeIdException;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.jsontype.impl.TypeIdResolverBase;
+
+/**
+ * Encodes and decodes Raft commands, their results and snapshots. Equal values produce equal bytes.
+ *
+ * <p>Decoding throws {@link CodecException} for invalid input.
+ */
+public final class StateCodec {
+    /** The shared mapper, extended by the type tags of commands. */
+    static final JsonMapper MAPPER =
+            Json.mapper().rebuild().addMixIn(Command.class, CommandMixin.class).build();
+
+    private static final LongAdder DECODE_COUNT = new LongAdder();
+
+    private StateCodec() {}
+
+    /** Returns the number of values that this process has decoded. */
+    public static long decodeCount() {
+        return DECODE_COUNT.sum();
+    }
+
+    public static byte[] encode(CommandEnvelope envelope) {
+        return MAPPER.writeValueAsBytes(envelope);
+    }
+
+    /** Decodes a command and its metadata from a Raft log entry. If this fails, the replica must halt. */
+    public static CommandEnvelope decodeEnvelope(byte[] bytes) {
+        return decode(bytes, CommandEnvelope.class, envelope -> envelope);
+    }
+
+    public static byte[] encode(CommandOutcome outcome) {
+        return MAPPER.writerFor(CommandOutcome.class).writeValueAsBytes(outcome);
+    }
+
+    public static CommandOutcome decodeOutcome(byte[] bytes) {
+        return decode(bytes, CommandOutcome.class, outcome -> outcome);
+    }
+
+    public static byte[] encode(FabricState state) {
+        return MAPPER.writeValueAsBytes(StateSnapshot.of(state));
+    }
+
+    public static FabricState decodeState(byte[] bytes) {
+        return decode(bytes, StateSnapshot.class, StateSnapshot::toState);
+    }
+
+    public static Bytes digest(FabricState state) {
+        return Bytes.sha256(encode(state));
+    }
+
+    /**
+     * Returns a hash of a command and its submitter. The hash distinguishes a retry from a different request with the
+     * same request ID.
+     */
+    public static Bytes fingerprint(CommandEnvelope envelope) {
+        Actor actor = envelope.actor();
+        return Bytes.sha256(
+                (actor.kind().name() + ' ' + actor.id() + '\n').getBytes(StandardCharsets.UTF_8),
+                MAPPER.writerFor(Command.class).writeValueAsBytes(envelope.command()));
+    }
+
+    private static <V, T> T decode(byte[] bytes, Class<V> type, Function<V, T> converter) {
+        DECODE_COUNT.increment();
+        try {
+            V value = MAPPER.readValue(bytes, type);
+            if (value == null) {
+                throw new IllegalArgumentException("value is null");
+            }
+            return converter.apply(value);
+        } catch (RuntimeException e) {
+            if (e instanceof InvalidTypeIdException unknown && unknown.getTypeId() != null) {
+                String message = "this manager's software is too old: unknown type '" + unknown.getTypeId() + "'";
+                throw new CodecException(message + "; install a newer version", e);
+            }
+            throw new CodecException("cannot decode " + type.getSimpleName() + ": " + firstLine(e), e);
+        }
+    }
+
+    private static String firstLine(Exception e) {
+        String message = e instanceof JacksonException jackson ? jackson.getOriginalMessage() : e.getMessage();
+        return message == null
+                ? e.getClass().getSimpleName()
+                : message.lines().findFirst().orElse("");
+    }
+
+    @JsonTypeInfo(use = JsonTypeInfo.Id.CUSTOM, property = "type")
+    @JsonTypeIdResolver(CommandTypeResolver.class)
+    interface CommandMixin {}
+
+    static final class CommandTypeResolver extends TypeIdResolverBase {
+        private static final long serialVersionUID = 1L;
+
+        @Override
+        public String idFromValue(DatabindContext context, Object value) {
+            return CommandRegistry.tag((Command) value);
+        }
+
+        @Override
+        public String idFromValueAndType(DatabindContext context, @Nullable Object value, Class<?> type) {
+            return idFromValue(context, Objects.requireNonNull(value));
+        }
+
+        @Override
+        public @Nullable JavaType typeFromId(DatabindContext context, String tag) {
+            Class<? extends Command> type = CommandRegistry.type(tag);
+            return type == null ? null : context.constructType(type);
+        }
+
+        @Override
+        public JsonTypeInfo.Id getMechanism() {
+            return JsonTypeInfo.Id.CUSTOM;
+        }
+    }
+}

@@ -1,0 +1,173 @@
+package io.wgfabric.core.internal.codec;
+
+import io.wgfabric.api.AuditEntry;
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.CommandOutcome;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.node.RemovedNode;
+import io.wgfabric.api.security.Operator;
+import io.wgfabric.api.security.SealingKeyState;
+import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.api.security.SigningKeyVersions;
+import io.wgfabric.api.security.Token;
+import io.wgfabric.core.internal.state.model.AddressAllocator;
+import io.wgfabric.core.internal.state.model.AuditLogHashChain;
+import io.wgfabric.core.internal.state.model.FabricState;
+import io.wgfabric.core.internal.state.model.IdempotencyTable;
+import io.wgfabric.core.internal.state.model.IdempotencyTable.StoredOutcome;
+import io.wgfabric.core.internal.state.model.NodeTable;
+import io.wgfabric.core.internal.state.model.TombstoneTable;
+import java.time.Instant;
+import java.util.List;
+import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
+import org.pcollections.TreePMap;
+
+/**
+ * The serialized form of the state. Lists are sorted by key, and derivable data is omitted.
+ *
+ * @param uptime see {@link FabricState#uptime}
+ * @param removedNodes oldest first
+ */
+record StateSnapshot(
+        Revision revision,
+        Instant time,
+        Instant uptime,
+        @Nullable Cluster cluster,
+        SortedMap<String, Bytes> secrets,
+        SortedMap<String, Bytes> publicKeys,
+        SealingKeyState sealing,
+        SortedMap<SigningKeyType, SigningKeyVersions> signing,
+        List<Operator> operators,
+        List<Node> nodes,
+        List<Token> tokens,
+        List<HeldAddress> heldAddresses,
+        List<ReservedAddress> reservedAddresses,
+        List<CompletedRequest> requests,
+        List<RemovedManager> removedManagers,
+        List<RemovedNode> removedNodes,
+        AuditLogSnapshot audit,
+        AuditLogSnapshot routineAudit) {
+
+    record CompletedRequest(IdempotencyTable.RequestKey key, Bytes fingerprint, CommandOutcome outcome, Instant time) {}
+
+    record AuditLogSnapshot(long count, Bytes lastHash, List<AuditEntry> entries) {
+        static AuditLogSnapshot of(AuditLogHashChain chain) {
+            List<AuditEntry> entries = List.copyOf(chain.entries().values());
+            return new AuditLogSnapshot(chain.count(), chain.lastHash(), entries);
+        }
+
+        AuditLogHashChain toChain() {
+            return new AuditLogHashChain(
+                    entries.stream().collect(TreePMap.toTreePMap(AuditEntry::number, entry -> entry)), count, lastHash);
+        }
+    }
+
+    /** An IP address temporarily withheld from allocation. It was just released or is reserved for {@code token}. */
+    record HeldAddress(
+            Address address, Instant until, @Nullable TokenId token) {}
+
+    record ReservedAddress(Address address, NodeName name) {}
+
+    record RemovedManager(NodeId id, Revision since) {}
+
+    static StateSnapshot of(FabricState state) {
+        IdempotencyTable table = state.requests();
+        FabricState.Keyring keyring = state.keyring();
+        return new StateSnapshot(
+                state.revision(),
+                state.time(),
+                state.uptime(),
+                state.cluster(),
+                keyring.secrets(),
+                keyring.publicKeys(),
+                keyring.sealing(),
+                keyring.signing(),
+                List.copyOf(state.operators().values()),
+                List.copyOf(state.nodes().values()),
+                List.copyOf(state.tokens().values()),
+                state.addresses().holds().entrySet().stream()
+                        .map(hold -> new HeldAddress(
+                                hold.getKey(),
+                                hold.getValue().until(),
+                                hold.getValue().token()))
+                        .toList(),
+                state.addresses().reserved().entrySet().stream()
+                        .map(reservation -> new ReservedAddress(reservation.getKey(), reservation.getValue()))
+                        .toList(),
+                table.order().values().stream()
+                        .map(key -> toCompletedRequest(table, key))
+                        .toList(),
+                state.removed().managers().entrySet().stream()
+                        .map(removed -> new RemovedManager(removed.getKey(), removed.getValue()))
+                        .toList(),
+                state.removed().nodes().oldestFirst(),
+                AuditLogSnapshot.of(state.audit()),
+                AuditLogSnapshot.of(state.routineAudit()));
+    }
+
+    private static CompletedRequest toCompletedRequest(IdempotencyTable table, IdempotencyTable.RequestKey key) {
+        IdempotencyTable.StoredOutcome entry = table.outcomes().get(key);
+        if (entry == null) {
+            throw new IllegalStateException(
+                    "internal error: cannot write a snapshot because the stored response to request " + key
+                            + " is missing");
+        }
+        return new CompletedRequest(key, entry.fingerprint(), entry.outcome(), entry.time());
+    }
+
+    FabricState toState() {
+        TreePMap<Address, NodeId> leases = TreePMap.empty();
+        for (Node node : nodes) {
+            for (Address address : node.addresses()) {
+                leases = leases.plus(address, node.id());
+            }
+        }
+        return new FabricState(
+                revision,
+                time,
+                cluster,
+                new FabricState.Keyring(
+                        TreePMap.from(secrets), TreePMap.from(publicKeys), sealing, TreePMap.from(signing)),
+                operators.stream().collect(TreePMap.toTreePMap(Operator::id, operator -> operator)),
+                NodeTable.of(nodes),
+                new FabricState.RemovalHistory(
+                        removedManagers.stream()
+                                .collect(TreePMap.toTreePMap(RemovedManager::id, RemovedManager::since)),
+                        TombstoneTable.of(removedNodes)),
+                tokens.stream().collect(TreePMap.toTreePMap(Token::id, token -> token)),
+                addressBook(leases),
+                requestTable(),
+                audit.toChain(),
+                routineAudit.toChain());
+    }
+
+    private AddressAllocator addressBook(TreePMap<Address, NodeId> leases) {
+        return AddressAllocator.restore(
+                cluster == null ? List.of() : cluster.pools(),
+                leases,
+                heldAddresses.stream()
+                        .collect(TreePMap.toTreePMap(
+                                HeldAddress::address,
+                                hold -> new AddressAllocator.AddressHold(hold.until(), hold.token()))),
+                reservedAddresses.stream()
+                        .collect(TreePMap.toTreePMap(ReservedAddress::address, ReservedAddress::name)));
+    }
+
+    private IdempotencyTable requestTable() {
+        TreePMap<IdempotencyTable.RequestKey, IdempotencyTable.StoredOutcome> entries = TreePMap.empty();
+        TreePMap<Long, IdempotencyTable.RequestKey> order = TreePMap.empty();
+        for (CompletedRequest completed : requests) {
+            var stored = new StoredOutcome(completed.fingerprint(), completed.outcome(), completed.time());
+            entries = entries.plus(completed.key(), stored);
+            order = order.plus(completed.outcome().revision().number(), completed.key());
+        }
+        return new IdempotencyTable(entries, order, uptime);
+    }
+}

@@ -1,0 +1,32 @@
+package io.wgfabric.core.internal.log;
+
+import io.wgfabric.protocol.internal.wire.RaftRole;
+import java.util.Set;
+import java.util.SortedSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One member's view of the Raft status at a point in time.
+ *
+ * @param leader the leader of the current term, if known
+ * @param generation increases whenever the voters change or the leader hands leadership over; 0 until this member has
+ *     received the log
+ * @param term the election term within the generation, starting at 1
+ * @param voters the voters of the last generation that is known to have committed an entry
+ * @param connected the members reachable from this one, including itself; only a hint, never proof of a quorum
+ */
+public record RaftMemberStatus(
+        String self,
+        RaftRole role,
+        @Nullable String leader,
+        long generation,
+        long term,
+        long commitIndex,
+        long appliedIndex,
+        SortedSet<String> voters,
+        Set<String> connected) {
+
+    public boolean isLeader() {
+        return role == RaftRole.LEADER;
+    }
+}

@@ -1,0 +1,36 @@
+package io.wgfabric.core.internal.manager;
+
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.node.ManagerEndpoints;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.core.internal.state.InternalCommand.RaiseLevel;
+import java.util.Objects;
+import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/** Enables new commands (raises the cluster's feature level) once all managers support them. */
+final class FeatureLevelUpgradeController {
+    private final CommandSubmitter submitter;
+    private CompletionStage<?> pending = CompletableFuture.completedFuture(null);
+
+    FeatureLevelUpgradeController(CommandSubmitter submitter) {
+        this.submitter = submitter;
+    }
+
+    void reconcile(FabricStateView view) {
+        int level = view.cluster().map(Cluster::level).orElse(Integer.MAX_VALUE);
+        OptionalInt supported = view.managers().stream()
+                .map(Node::services)
+                .filter(Objects::nonNull)
+                .mapToInt(ManagerEndpoints::maxFeatureLevel)
+                .min();
+        if (supported.isPresent()
+                && supported.getAsInt() > level
+                && pending.toCompletableFuture().isDone()) {
+            int target = supported.getAsInt();
+            pending = submitter.submit("level:" + target + ":" + view.revision(), new RaiseLevel(target));
+        }
+    }
+}

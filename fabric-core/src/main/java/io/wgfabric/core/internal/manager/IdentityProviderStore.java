@@ -1,0 +1,108 @@
+package io.wgfabric.core.internal.manager;
+
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandOutcome;
+import io.wgfabric.api.Event;
+import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.IdentityProvider;
+import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.core.internal.replica.FabricStateReplica;
+import io.wgfabric.core.internal.state.InternalCommand.SetIdentityProviderWithSecret;
+import io.wgfabric.protocol.internal.SigningKeyNames;
+import io.wgfabric.protocol.internal.crypto.SecretCipher;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.SecureRandom;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/** Reads and writes the identity provider's settings and the secrets that sign-in needs. Thread-safe. */
+public final class IdentityProviderStore {
+    private static final SecureRandom RANDOM = new SecureRandom();
+
+    private record SessionKey(Bytes salt, SecretCipher cipher) {}
+
+    private final FabricStateReplica fabric;
+    private final ClusterKeyring keyring;
+    private volatile @Nullable SessionKey sessionKey;
+
+    public IdentityProviderStore(FabricStateReplica fabric, ClusterKeyring keyring) {
+        this.fabric = fabric;
+        this.keyring = keyring;
+    }
+
+    /** Returns the settings in this manager's copy of the state. */
+    public Optional<IdentityProvider> provider() {
+        return fabric.view().cluster().map(Cluster::provider);
+    }
+
+    /**
+     * Sets the provider, or fails with {@link io.wgfabric.api.CommandRejectedException}.
+     *
+     * @param secret a confidential client's new secret, or null to keep the stored one
+     */
+    public CompletionStage<Void> set(
+            Actor actor, RequestId request, IdentityProvider provider, @Nullable String secret) {
+        CompletionStage<CommandOutcome> outcome = secret == null
+                ? fabric.submit(actor, request, new Command.SetIdentityProvider(provider))
+                : fabric.submitOnce(actor, request, view -> command(view, provider, secret));
+        return outcome.thenAccept(result -> {
+            if (!result.orThrow().events().contains(new Event.IdentityProviderSet())) {
+                throw FabricStateReplica.requestIdReused();
+            }
+        });
+    }
+
+    private Command command(FabricStateView view, IdentityProvider provider, String secret) {
+        long id = RANDOM.nextLong();
+        Bytes sealed = keyring.sealer(view)
+                .seal(SetIdentityProviderWithSecret.secretName(id), secret.getBytes(StandardCharsets.UTF_8));
+        return new SetIdentityProviderWithSecret(
+                provider, id, sealed, view.sealingKeyState().generation());
+    }
+
+    /** Returns whether {@link #set} would change nothing. */
+    public boolean matches(IdentityProvider provider, @Nullable String secret) {
+        return provider().equals(Optional.of(provider))
+                && (secret == null
+                        || clientSecret(provider)
+                                .filter(stored -> MessageDigest.isEqual(
+                                        secret.getBytes(StandardCharsets.UTF_8),
+                                        stored.getBytes(StandardCharsets.UTF_8)))
+                                .isPresent());
+    }
+
+    /** Decrypts the client secret. Empty for a public client, or if the cluster now uses another client. */
+    public Optional<String> clientSecret(IdentityProvider provider) {
+        FabricStateView view = fabric.view();
+        return view.cluster()
+                .map(Cluster::provider)
+                .filter(provider::isSameClient)
+                .flatMap(current -> SetIdentityProviderWithSecret.findSecret(view.sealedSecrets()))
+                .map(name -> keyring.sealer(view)
+                        .unseal(name, view.sealedSecret(name).orElseThrow()))
+                .map(secret -> new String(secret, StandardCharsets.UTF_8));
+    }
+
+    /**
+     * Returns the cipher for users' CLI sessions, which is the same on all managers. Deriving it takes the sealing key
+     * and the encrypted CA key, so forging a session is as hard as stealing the CA. Rotating either key replaces it.
+     */
+    public SecretCipher sessionCipher() {
+        FabricStateView view = fabric.view();
+        int generation = view.signingKeyGenerations(SigningKeyType.AUTHORITY).used();
+        Bytes salt = view.sealedSecret(SigningKeyNames.keyName(SigningKeyType.AUTHORITY, generation))
+                .orElseThrow();
+        SessionKey key = sessionKey;
+        if (key == null || !key.salt().equals(salt)) {
+            key = new SessionKey(salt, keyring.sealer(view).derive("user session 1 " + salt.hex()));
+            sessionKey = key;
+        }
+        return key.cipher();
+    }
+}

@@ -1,0 +1,90 @@
+package io.wgfabric.core.internal.manager;
+
+import io.wgfabric.api.Fabric;
+import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.core.internal.log.RaftMemberStatus;
+import io.wgfabric.core.internal.log.ReplicatedLog;
+import io.wgfabric.core.internal.presence.NodePresenceTracker;
+import java.time.Duration;
+import java.time.InstantSource;
+
+/**
+ * Runs periodic cluster maintenance on the Raft leader. Each task, such as key rotation, has its own controller.
+ *
+ * <p>Ticks are level-triggered and idempotent, so a new leader resumes where the old one stopped. Confined to the
+ * thread that calls {@link #tick}.
+ */
+public final class LeaderControlLoop {
+    /** The interval between runs of the leader's control loop while work is in progress. */
+    public static final Duration TICK_INTERVAL = Duration.ofMillis(200);
+
+    /** How long a key rotation waits for in-flight packets. The wait starts once all nodes have applied a phase. */
+    public static final Duration DRAIN_DELAY = Duration.ofMillis(500);
+
+    /** The time limit for one phase of a node's key rotation. It keeps a stuck node from blocking other nodes. */
+    public static final Duration PHASE_TIMEOUT = Duration.ofMinutes(4);
+
+    /**
+     * How long a key rotation waits for a node that sends no heartbeats. It is measured from the last heartbeat. This
+     * exceeds the offline threshold because a node's tunnels may work while its heartbeats are late or lost, and it
+     * drops packets if the old key is removed.
+     */
+    public static final Duration SKIP_SILENT_AFTER = Duration.ofMinutes(1);
+
+    private final Fabric fabric;
+    private final ReplicatedLog log;
+    private final RaftVoterController voters;
+    private final FeatureLevelUpgradeController featureLevel;
+    private final SigningKeyController signingKeys;
+    private final NodeKeyRotationController keyRotations;
+    private final RouteFailoverController failover;
+    private final NodeExpiryController expiry;
+
+    /** Creates the control loop. The presence tracker's clock measures elapsed time; {@code clock} dates commands. */
+    public LeaderControlLoop(Fabric fabric, ReplicatedLog log, NodePresenceTracker presence, InstantSource clock) {
+        this.fabric = fabric;
+        this.log = log;
+        CommandSubmitter submitter = new CommandSubmitter(fabric, clock);
+        this.voters = new RaftVoterController(log);
+        this.featureLevel = new FeatureLevelUpgradeController(submitter);
+        this.signingKeys = new SigningKeyController(submitter, clock);
+        this.keyRotations = new NodeKeyRotationController(submitter, presence);
+        this.failover = new RouteFailoverController(submitter, presence);
+        this.expiry = new NodeExpiryController(submitter, presence);
+    }
+
+    /**
+     * Returns whether nodes need to send heartbeats more often. True during a key rotation, and whenever the cluster
+     * has a subnet router or gateway that could fail over.
+     */
+    public static boolean needsFastHeartbeats(FabricStateView view) {
+        return view.nodes().stream()
+                .anyMatch(node -> node.rotation() != null
+                        || node.isGateway()
+                        || !node.routing().approved().isEmpty());
+    }
+
+    /** Runs each controller once if this manager is the Raft leader. Never blocks on the network. */
+    public void tick() {
+        RaftMemberStatus status = log.status();
+        if (!status.isLeader()) {
+            keyRotations.reset();
+            expiry.reset();
+            return;
+        }
+        expiry.beginPass();
+        FabricStateView view = fabric.view();
+        voters.reconcile(view, status);
+        featureLevel.reconcile(view);
+        signingKeys.reconcile(view);
+        keyRotations.startDue(view);
+        failover.reconcile(view);
+        for (Node node : view.nodes()) {
+            keyRotations.advance(view, node);
+            expiry.reconcile(view, node);
+        }
+        expiry.prune(view);
+        keyRotations.prune(view);
+    }
+}

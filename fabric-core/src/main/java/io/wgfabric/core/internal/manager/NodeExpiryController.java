@@ -1,0 +1,98 @@
+package io.wgfabric.core.internal.manager;
+
+import io.wgfabric.api.Command.RemoveNode;
+import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.core.internal.presence.NodePresenceTracker;
+import io.wgfabric.core.internal.state.InternalCommand.EndQuarantine;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Removes expired nodes from the cluster. These are offline ephemeral nodes and expired agentless clients. Also ends
+ * expired quarantines.
+ */
+final class NodeExpiryController {
+    private final CommandSubmitter submitter;
+    private final NodePresenceTracker presence;
+
+    /** The last time that each ephemeral node was seen in quarantine. A quarantined node's heartbeats are ignored. */
+    private final Map<NodeId, Instant> lastQuarantined = new HashMap<>();
+
+    /** The in-flight expiry commands, by node. Each ends a quarantine or removes an expired agentless client. */
+    private final Map<NodeId, CompletionStage<?>> pending = new HashMap<>();
+
+    /** When this manager became the Raft leader, according to {@link NodePresenceTracker#now}. */
+    private @Nullable Instant leaderSince;
+
+    NodeExpiryController(CommandSubmitter submitter, NodePresenceTracker presence) {
+        this.submitter = submitter;
+        this.presence = presence;
+    }
+
+    void reset() {
+        lastQuarantined.clear();
+        leaderSince = null;
+    }
+
+    /** Starts a control loop iteration. Call it before reading the state, which then reflects completed commands. */
+    void beginPass() {
+        if (leaderSince == null) {
+            leaderSince = presence.now();
+        }
+        pending.values().removeIf(command -> command.toCompletableFuture().isDone());
+    }
+
+    void prune(FabricStateView view) {
+        lastQuarantined.keySet().removeIf(id -> view.node(id).isEmpty());
+    }
+
+    void reconcile(FabricStateView view, Node node) {
+        if (node.ephemeral()) {
+            removeIfOffline(node, Objects.requireNonNull(leaderSince));
+        }
+        Instant until = node.status().until();
+        if (node.isQuarantined() && until != null && isDue(view, node, until)) {
+            String request = "quarantine:" + node.id() + ":" + until + ":" + view.revision();
+            pending.put(node.id(), submitter.submit(request, new EndQuarantine(node.id(), until)));
+        }
+        Instant expires = node.expires();
+        if (expires != null && isDue(view, node, expires)) {
+            String request = "expired:" + node.id() + ":" + view.revision();
+            pending.put(node.id(), submitter.submit(request, new RemoveNode(node.id(), "expired")));
+        }
+    }
+
+    private boolean isDue(FabricStateView view, Node node, Instant deadline) {
+        return !pending.containsKey(node.id()) && !submitter.commandTime(view).isBefore(deadline);
+    }
+
+    /**
+     * Removes an ephemeral node whose grace period has elapsed. The period starts at the last heartbeat that any
+     * manager received, but not before this manager became leader, since it may not have the others' gossip yet.
+     * A suspect node is not removed. Quarantined nodes are kept for an operator to inspect.
+     */
+    private void removeIfOffline(Node node, Instant leaderStart) {
+        Instant now = presence.now();
+        if (node.isQuarantined()) {
+            lastQuarantined.put(node.id(), now);
+            return;
+        }
+        Instant silentSince = Collections.max(List.of(
+                presence.silentSince(node.id()), leaderStart, lastQuarantined.getOrDefault(node.id(), leaderStart)));
+        Duration grace = node.gracePeriod();
+        if (Duration.between(silentSince, now).compareTo(grace) >= 0 && presence.isOffline(node.id())) {
+            var unused = submitter.submit(
+                    "ephemeral:" + node.id(),
+                    new RemoveNode(node.id(), "ephemeral node offline for " + grace.toSeconds() + " s"));
+        }
+    }
+}

@@ -1,0 +1,28 @@
+package io.wgfabric.core.internal.manager;
+
+import io.wgfabric.api.Command;
+import io.wgfabric.api.FabricStateView;
+import io.wgfabric.core.internal.presence.NodePresenceTracker;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/** Submits the commands that {@link RouteFailoverPlanner} plans, one plan at a time. */
+final class RouteFailoverController {
+    private final CommandSubmitter submitter;
+    private final NodePresenceTracker presence;
+    private CompletionStage<?> pending = CompletableFuture.completedFuture(null);
+
+    RouteFailoverController(CommandSubmitter submitter, NodePresenceTracker presence) {
+        this.submitter = submitter;
+        this.presence = presence;
+    }
+
+    void reconcile(FabricStateView view) {
+        if (pending.toCompletableFuture().isDone()) {
+            int sequence = 0;
+            for (Command command : new RouteFailoverPlanner(view, presence).plan()) {
+                pending = submitter.submit("failover:" + view.revision() + ":" + sequence++, command);
+            }
+        }
+    }
+}

@@ -1,0 +1,83 @@
+package io.wgfabric.core.internal.manager;
+
+import io.wgfabric.api.Command.RetireSigningKey;
+import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.api.security.SigningKeyVersions;
+import io.wgfabric.api.security.Token;
+import io.wgfabric.core.internal.state.InternalCommand.UseSigningKey;
+import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
+import io.wgfabric.protocol.internal.crypto.CertificateRenewalPolicy;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Drives signing key rotations to completion. An admin starts a rotation; this class then submits one command at a
+ * time.
+ */
+final class SigningKeyController {
+    /** How long a new signing key is published before it becomes active. Connected managers learn of it much sooner. */
+    static final Duration KEY_ACTIVATION_DELAY = Duration.ofSeconds(5);
+
+    /** How long the previous netmap signing key stays trusted after a rotation. Lagging managers may still use it. */
+    static final Duration NETMAP_KEY_OVERLAP = Duration.ofMinutes(1);
+
+    /** How long the previous CA stays trusted after a rotation. This lets offline nodes still renew certificates. */
+    static final Duration CA_OVERLAP =
+            CertificateAuthority.NODE_CERT_LIFETIME.plus(CertificateRenewalPolicy.GRACE_PERIOD);
+
+    private final CommandSubmitter submitter;
+    private final InstantSource clock;
+    private CompletionStage<?> pending = CompletableFuture.completedFuture(null);
+
+    SigningKeyController(CommandSubmitter submitter, InstantSource clock) {
+        this.submitter = submitter;
+        this.clock = clock;
+    }
+
+    void reconcile(FabricStateView view) {
+        for (SigningKeyType key : SigningKeyType.values()) {
+            advance(view, key);
+        }
+    }
+
+    private void advance(FabricStateView view, SigningKeyType key) {
+        SigningKeyVersions keys = view.signingKeyGenerations(key);
+        if (keys.isStable() || !pending.toCompletableFuture().isDone()) {
+            return;
+        }
+        String requestId = "signing-key:" + key.text() + ":" + keys.oldest() + ":" + view.revision();
+        if (keys.used() < keys.newest()) {
+            if (!clock.instant().isBefore(keys.since().plus(KEY_ACTIVATION_DELAY))) {
+                pending = submitter.submit(requestId, new UseSigningKey(key, keys.newest()));
+            }
+        } else if (canRetire(view, key, keys)) {
+            pending = submitter.submit(requestId, new RetireSigningKey(key, keys.oldest()));
+        }
+    }
+
+    /** Returns whether the previous signing key can be retired. Nothing that is still valid may depend on that key. */
+    private boolean canRetire(FabricStateView view, SigningKeyType key, SigningKeyVersions keys) {
+        return switch (key) {
+            case CONFIG -> hasOverlapElapsed(keys, NETMAP_KEY_OVERLAP);
+            case TOKEN -> hasNoUsableToken(view, keys.since());
+            case AUTHORITY -> hasOverlapElapsed(keys, CA_OVERLAP) && hasNoUsableToken(view, keys.since());
+        };
+    }
+
+    private boolean hasOverlapElapsed(SigningKeyVersions keys, Duration overlap) {
+        return !clock.instant().isBefore(keys.since().plus(overlap));
+    }
+
+    /** Returns whether every join token created up to the given time is expired, revoked or used up. */
+    private boolean hasNoUsableToken(FabricStateView view, Instant createdUntil) {
+        Instant now = clock.instant();
+        return view.tokens().stream()
+                .filter(token -> !token.created().isAfter(createdUntil))
+                .map(token -> token.stateAt(now))
+                .noneMatch(state -> state == Token.State.VALID || state == Token.State.NOT_YET_VALID);
+    }
+}

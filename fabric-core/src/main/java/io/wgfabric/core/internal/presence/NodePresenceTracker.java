@@ -1,0 +1,338 @@
+package io.wgfabric.core.internal.presence;
+
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.node.TunnelStatus;
+import io.wgfabric.core.internal.log.ReplicatedLog;
+import io.wgfabric.core.internal.presence.PresenceGossip.HeartbeatEntry;
+import io.wgfabric.core.internal.presence.PresenceGossip.TunnelReportEntry;
+import io.wgfabric.protocol.internal.Timing;
+import io.wgfabric.protocol.internal.wire.AgentlessDeviceStatus;
+import io.wgfabric.protocol.internal.wire.Heartbeat;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiFunction;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks which nodes are online, based on the heartbeats that reach any manager. Each manager keeps its own table and
+ * gossips it to the others, bypassing the Raft log. Gossip carries ages rather than timestamps, so clock skew does not
+ * matter. Thread-safe.
+ */
+public final class NodePresenceTracker {
+
+    public enum Status {
+        ONLINE,
+        SUSPECT,
+        OFFLINE
+    }
+
+    /** Tunnel status reports and their arrival time by this manager's clock. */
+    private record TimedTunnelReports(Instant at, List<TunnelStatus> pairs) {}
+
+    /**
+     * The latest heartbeat from a node. Its times are on this manager's clock.
+     *
+     * @param since the start of the current run of heartbeats without an offline gap
+     * @param by the Raft member ID of the manager that received it; null for this manager
+     * @param from the source address seen by that manager; null for a manager's own heartbeat
+     */
+    public record LastHeartbeat(
+            Instant at,
+            Instant since,
+            @Nullable String by,
+            @Nullable String from,
+            Heartbeat heartbeat) {
+
+        /**
+         * Merges two heartbeat records of a node. Returns the newer one, with the earlier "online since" time if the
+         * node stayed online.
+         */
+        private static LastHeartbeat merged(LastHeartbeat a, LastHeartbeat b) {
+            LastHeartbeat later = a.at.isBefore(b.at) ? b : a;
+            LastHeartbeat earlier = a.at.isBefore(b.at) ? a : b;
+            boolean contiguous = !later.since.isAfter(earlier.at.plus(Timing.OFFLINE_AFTER));
+            return contiguous && earlier.since.isBefore(later.since)
+                    ? new LastHeartbeat(later.at, earlier.since, later.by, later.from, later.heartbeat)
+                    : later;
+        }
+    }
+
+    /** A device's latest WireGuard handshake with any gateway, and when it was reported. */
+    public record DeviceSession(NodeId gateway, Instant at, AgentlessDeviceStatus report) {
+        /** The lifetime of a WireGuard session (REJECT_AFTER_TIME). */
+        private static final Duration SESSION_LIFETIME = Duration.ofMinutes(3);
+
+        public Instant handshake() {
+            return at.minusMillis(report.handshakeMillis());
+        }
+
+        public boolean isLive(Instant now) {
+            return handshake().plus(SESSION_LIFETIME).isAfter(now);
+        }
+
+        private static DeviceSession newer(DeviceSession a, DeviceSession b) {
+            boolean isNewer = a.gateway.equals(b.gateway)
+                    ? b.at.isAfter(a.at)
+                    : b.handshake().isAfter(a.handshake());
+            return isNewer ? b : a;
+        }
+    }
+
+    private final Map<NodeId, LastHeartbeat> heartbeats = new ConcurrentHashMap<>();
+    private final Map<NodeId, LastHeartbeat> pendingGossip = new ConcurrentHashMap<>();
+    private final Map<NodeId, TimedTunnelReports> pendingPairGossip = new ConcurrentHashMap<>();
+    private final Map<NodeId, DeviceSession> deviceSessions = new ConcurrentHashMap<>();
+    private final TunnelStatusTable pairs;
+
+    private final Map<NodeId, Instant> missingSince = new ConcurrentHashMap<>();
+    private final SilenceConfirmations confirmations = new SilenceConfirmations();
+
+    private final InstantSource clock;
+    private final Instant startedAt;
+    private volatile boolean receivedGossip;
+
+    /** Creates a tracker. The clock must be monotonic, so that setting the time cannot mark nodes offline. */
+    public NodePresenceTracker(InstantSource clock) {
+        this.clock = clock;
+        startedAt = clock.instant();
+        pairs = new TunnelStatusTable(startedAt);
+    }
+
+    /** Returns the current time on the clock that all timestamps of this class use. */
+    public Instant now() {
+        return clock.instant();
+    }
+
+    /** Records a heartbeat without a source IP address. A manager uses this for its own heartbeats. */
+    public void recordHeartbeat(NodeId node, Heartbeat heartbeat) {
+        recordHeartbeat(node, null, heartbeat);
+    }
+
+    public void recordHeartbeat(NodeId node, @Nullable String from, Heartbeat heartbeat) {
+        Instant now = clock.instant();
+        LastHeartbeat merged = merge(node, new LastHeartbeat(now, now, null, from, heartbeat.withoutPairs()));
+        pendingGossip.put(node, merged);
+        List<TunnelStatus> reports = heartbeat.pairs();
+        if (reports != null && !reports.isEmpty()) {
+            recordPairs(node, now, reports);
+            pendingPairGossip.put(node, new TimedTunnelReports(now, reports));
+        }
+    }
+
+    private void recordPairs(NodeId node, Instant at, List<TunnelStatus> reports) {
+        if (connectsOnDemand(node)) {
+            pairs.replace(node, at, reports, this::isKnown);
+        } else {
+            pairs.record(node, at, reports, this::isKnown);
+        }
+    }
+
+    public boolean connectsOnDemand(NodeId node) {
+        return last(node).map(last -> last.heartbeat().onDemand()).orElse(false);
+    }
+
+    /** Records evidence other than a heartbeat that a node is alive. {@code age} is the age of that evidence. */
+    public void confirmAlive(NodeId node, Duration age) {
+        Instant at = clock.instant().minus(age);
+        LastHeartbeat renewed = heartbeats.computeIfPresent(
+                node,
+                (id, last) ->
+                        LastHeartbeat.merged(last, new LastHeartbeat(at, at, null, last.from(), last.heartbeat())));
+        if (renewed != null) {
+            pendingGossip.put(node, renewed);
+        }
+    }
+
+    private boolean isKnown(NodeId node) {
+        return heartbeats.containsKey(node) || missingSince.containsKey(node);
+    }
+
+    /** Returns the reports on a node's tunnels that are not idle. Sorted by peer ID; handshake ages are as of now. */
+    public List<TunnelStatus> pairs(NodeId node) {
+        boolean idle =
+                last(node).filter(last -> last.heartbeat().hasOnlyIdlePairs()).isPresent();
+        return idle ? List.of() : pairs.reportsOf(node, clock.instant());
+    }
+
+    private LastHeartbeat merge(NodeId node, LastHeartbeat latest) {
+        missingSince.remove(node);
+        Heartbeat.ForwardingReport carrying = latest.heartbeat().carrying();
+        if (carrying != null) {
+            for (AgentlessDeviceStatus report : carrying.devices()) {
+                deviceSessions.merge(
+                        report.device(), new DeviceSession(node, latest.at(), report), DeviceSession::newer);
+            }
+        }
+        return Objects.requireNonNull(heartbeats.merge(node, latest, LastHeartbeat::merged));
+    }
+
+    public Optional<DeviceSession> deviceSession(NodeId device) {
+        return Optional.ofNullable(deviceSessions.get(device));
+    }
+
+    public Optional<LastHeartbeat> last(NodeId node) {
+        return Optional.ofNullable(heartbeats.get(node));
+    }
+
+    /**
+     * Returns whether a node is online, suspect or offline. A node without any heartbeat is suspect until the offline
+     * timeout elapses, so that neither a manager restart nor a recent join marks it offline.
+     */
+    public Status status(NodeId node) {
+        boolean seen = heartbeats.containsKey(node);
+        Duration silence = silence(node);
+        if (isOffline(node) || tunnelDownReason(node).isPresent()) {
+            return Status.OFFLINE;
+        }
+        return seen && silence.compareTo(Timing.SUSPECT_AFTER) < 0 ? Status.ONLINE : Status.SUSPECT;
+    }
+
+    /** Returns whether a node runs a WireGuard tunnel. This is assumed until its first heartbeat. */
+    public boolean hasTunnel(NodeId node) {
+        return last(node)
+                .filter(last -> last.heartbeat().backend().equals(Heartbeat.NO_TUNNEL))
+                .isEmpty();
+    }
+
+    /** Returns why a node cannot pass traffic, by its own report. It is then offline although it sends heartbeats. */
+    public Optional<String> tunnelDownReason(NodeId node) {
+        return last(node).flatMap(last -> last.heartbeat().tunnelDownReason());
+    }
+
+    /**
+     * Returns whether a node has been silent for {@link Timing#OFFLINE_AFTER}. An idle node gets one
+     * {@link Timing#IDLE_PROBE_INTERVAL} more unless the other managers have confirmed its silence, because one of them may
+     * have failed to share the answer to a probe.
+     */
+    public boolean isOffline(NodeId node) {
+        Duration overdue = silence(node).minus(Timing.OFFLINE_AFTER);
+        return !overdue.isNegative()
+                && (overdue.compareTo(Timing.IDLE_PROBE_INTERVAL) >= 0
+                        || last(node).filter(last -> mayMissAnswer(node, last)).isEmpty());
+    }
+
+    /** Returns whether an answer may have been lost by another manager, or by this one before it restarted. */
+    private boolean mayMissAnswer(NodeId node, LastHeartbeat last) {
+        return last.heartbeat().hasOnlyIdlePairs()
+                && (last.at().isBefore(startedAt) || !confirmations.isConfirmed(node, last.at()));
+    }
+
+    /**
+     * Returns the time of a node's last heartbeat. If there was none, returns when this method was first called for the
+     * node.
+     */
+    public Instant silentSince(NodeId node) {
+        LastHeartbeat last = heartbeats.get(node);
+        return last == null ? missingSince.computeIfAbsent(node, id -> clock.instant()) : last.at();
+    }
+
+    /**
+     * Returns the time since a node's last heartbeat. If there was none, counts from when this manager began tracking
+     * the node.
+     */
+    public Duration silence(NodeId node) {
+        return Duration.between(silentSince(node), clock.instant());
+    }
+
+    public void retain(Predicate<NodeId> isMember) {
+        heartbeats.keySet().removeIf(node -> !isMember.test(node));
+        pendingGossip.keySet().removeIf(node -> !isMember.test(node));
+        missingSince.keySet().removeIf(node -> !isMember.test(node));
+        pendingPairGossip.keySet().removeIf(node -> !isMember.test(node));
+        deviceSessions.keySet().removeIf(node -> !isMember.test(node));
+        pairs.retain(isMember);
+        confirmations.expire(clock.instant());
+    }
+
+    /**
+     * Forwards newly received node heartbeats to the other managers. A newly started manager also requests all
+     * heartbeats that the others know. It also reports the idle nodes that are suspect.
+     */
+    public void gossip(ReplicatedLog log) {
+        Instant now = clock.instant();
+        if (!receivedGossip && Duration.between(startedAt, now).compareTo(Timing.OFFLINE_AFTER) < 0) {
+            PresenceGossip.requestHeartbeats(log);
+        }
+        PresenceGossip.sendHeartbeats(log, drain(pendingGossip, (node, last) -> toGossip(node, last, now)));
+        PresenceGossip.sendTunnelReports(
+                log, drain(pendingPairGossip, (node, reports) -> toGossip(node, reports, now)));
+        PresenceGossip.sendSuspects(log, idleSuspects(now).iterator());
+    }
+
+    /** Returns an iterator that removes each pending value when it reaches it. */
+    private static <V, E> Iterator<E> drain(Map<NodeId, V> pending, BiFunction<NodeId, V, E> toEntry) {
+        return List.copyOf(pending.keySet()).stream()
+                .flatMap(node -> Stream.ofNullable(pending.remove(node)).map(value -> toEntry.apply(node, value)))
+                .iterator();
+    }
+
+    private static HeartbeatEntry toGossip(NodeId node, LastHeartbeat last, Instant now) {
+        long ageMillis = Duration.between(last.at(), now).toMillis();
+        long runMillis = Duration.between(last.since(), last.at()).toMillis();
+        return new HeartbeatEntry(node, ageMillis, runMillis, last.by(), last.from(), last.heartbeat());
+    }
+
+    private static TunnelReportEntry toGossip(NodeId node, TimedTunnelReports reports, Instant now) {
+        return new TunnelReportEntry(node, Duration.between(reports.at(), now).toMillis(), reports.pairs());
+    }
+
+    /** Omits nodes whose last heartbeat predates this process. The previous one may have received a later one. */
+    private List<NodeId> idleSuspects(Instant now) {
+        Instant from = Collections.max(List.of(now.minus(Timing.OFFLINE_AFTER), startedAt));
+        Instant until = now.minus(Timing.SUSPECT_AFTER);
+        List<NodeId> suspects = new ArrayList<>();
+        heartbeats.forEach((node, last) -> {
+            if (last.at().isAfter(from)
+                    && !last.at().isAfter(until)
+                    && last.heartbeat().hasOnlyIdlePairs()) {
+                suspects.add(node);
+            }
+        });
+        return suspects;
+    }
+
+    /** Merges a datagram from another manager. Drops it if it is malformed. */
+    public void onGossip(String sender, byte[] bytes) {
+        Instant now = clock.instant();
+        confirmations.recordActivity(sender, now);
+        PresenceGossip.Datagram datagram = PresenceGossip.decode(bytes).orElse(null);
+        if (datagram instanceof PresenceGossip.Heartbeats batch) {
+            onHeartbeats(sender, batch.heartbeats(), now);
+        } else if (datagram instanceof PresenceGossip.TunnelReports batch) {
+            for (TunnelReportEntry entry : batch.tunnels()) {
+                if (isKnown(entry.node())) {
+                    recordPairs(entry.node(), now.minusMillis(Math.max(0, entry.ageMillis())), entry.pairs());
+                }
+            }
+        } else if (datagram instanceof PresenceGossip.Suspects batch) {
+            batch.suspects().stream()
+                    .filter(this::isKnown)
+                    .forEach(node -> confirmations.recordSuspicion(sender, node, now));
+        }
+    }
+
+    private void onHeartbeats(String sender, List<HeartbeatEntry> entries, Instant now) {
+        if (entries.isEmpty()) {
+            pendingGossip.putAll(heartbeats);
+            return;
+        }
+        receivedGossip = true;
+        for (HeartbeatEntry entry : entries) {
+            Instant at = now.minusMillis(Math.max(0, entry.ageMillis()));
+            Instant since = at.minusMillis(Math.max(0, entry.runMillis()));
+            String by = entry.by() == null ? sender : entry.by();
+            var unused = merge(entry.node(), new LastHeartbeat(at, since, by, entry.from(), entry.heartbeat()));
+        }
+    }
+}

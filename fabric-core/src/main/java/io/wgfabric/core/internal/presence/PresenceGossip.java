@@ -1,0 +1,131 @@
+package io.wgfabric.core.internal.presence;
+
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.node.TunnelStatus;
+import io.wgfabric.core.internal.log.ReplicatedLog;
+import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
+import io.wgfabric.protocol.internal.wire.Heartbeat;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+
+/**
+ * The datagrams in which managers share presence. Each is a JSON object with one field, whose name gives the kind.
+ * A manager drops a kind that it does not know, and ignores unknown fields.
+ */
+final class PresenceGossip {
+    private static final int HEARTBEATS_PER_DATAGRAM = 400;
+    private static final int NODES_PER_DATAGRAM = 500;
+
+    sealed interface Datagram {}
+
+    /** The fields of all kinds, for decoding. */
+    private record AnyDatagram(
+            @Nullable List<HeartbeatEntry> heartbeats,
+            @Nullable List<TunnelReportEntry> tunnels,
+            @Nullable List<NodeId> suspects) {}
+
+    /** An empty list requests all heartbeats that the receiver knows. */
+    record Heartbeats(List<HeartbeatEntry> heartbeats) implements Datagram {
+        Heartbeats {
+            heartbeats = List.copyOf(heartbeats);
+        }
+    }
+
+    record TunnelReports(List<TunnelReportEntry> tunnels) implements Datagram {
+        TunnelReports {
+            tunnels = List.copyOf(tunnels);
+        }
+    }
+
+    /** A manager's statement that it has no recent evidence of these idle nodes. */
+    record Suspects(List<NodeId> suspects) implements Datagram {
+        Suspects {
+            suspects = List.copyOf(suspects);
+        }
+    }
+
+    /**
+     * A node's latest heartbeat.
+     *
+     * @param ageMillis the heartbeat's age when the datagram was sent
+     * @param runMillis how long heartbeats had been arriving without a gap
+     * @param by the manager that received it; null for the sender
+     * @param from the source address seen by that manager; null if there is none
+     */
+    record HeartbeatEntry(
+            NodeId node,
+            long ageMillis,
+            long runMillis,
+            @Nullable String by,
+            @Nullable String from,
+            Heartbeat heartbeat) {
+        HeartbeatEntry {
+            Objects.requireNonNull(node);
+            Objects.requireNonNull(heartbeat);
+        }
+    }
+
+    /** The status of one node's tunnels. */
+    record TunnelReportEntry(NodeId node, long ageMillis, List<TunnelStatus> pairs) {
+        TunnelReportEntry {
+            Objects.requireNonNull(node);
+            if (pairs.size() > Heartbeat.MAX_PAIRS) {
+                throw new IllegalArgumentException("another manager sent more than " + Heartbeat.MAX_PAIRS
+                        + " tunnel status reports for one node");
+            }
+            pairs = List.copyOf(pairs);
+        }
+    }
+
+    private PresenceGossip() {}
+
+    static void requestHeartbeats(ReplicatedLog log) {
+        log.broadcast(JsonRecordCodec.write(new Heartbeats(List.of())));
+    }
+
+    static void sendHeartbeats(ReplicatedLog log, Iterator<HeartbeatEntry> entries) {
+        send(log, entries, HEARTBEATS_PER_DATAGRAM, Heartbeats::new);
+    }
+
+    static void sendTunnelReports(ReplicatedLog log, Iterator<TunnelReportEntry> entries) {
+        send(log, entries, NODES_PER_DATAGRAM, TunnelReports::new);
+    }
+
+    static void sendSuspects(ReplicatedLog log, Iterator<NodeId> suspects) {
+        send(log, suspects, NODES_PER_DATAGRAM, Suspects::new);
+    }
+
+    /** Takes the entries of one datagram at a time, so that a failed broadcast leaves the others untouched. */
+    private static <T> void send(
+            ReplicatedLog log, Iterator<T> entries, int limit, Function<List<T>, Datagram> toDatagram) {
+        while (entries.hasNext()) {
+            List<T> batch = new ArrayList<>();
+            while (batch.size() < limit && entries.hasNext()) {
+                batch.add(entries.next());
+            }
+            log.broadcast(JsonRecordCodec.write(toDatagram.apply(batch)));
+        }
+    }
+
+    /** Returns empty if the datagram is malformed or of an unknown kind. */
+    static Optional<Datagram> decode(byte[] bytes) {
+        try {
+            AnyDatagram any = JsonRecordCodec.readTolerant(bytes, AnyDatagram.class);
+            if (any.heartbeats() != null) {
+                return Optional.of(new Heartbeats(any.heartbeats()));
+            }
+            if (any.tunnels() != null) {
+                return Optional.of(new TunnelReports(any.tunnels()));
+            }
+            return Optional.ofNullable(any.suspects()).map(Suspects::new);
+        } catch (JacksonException e) {
+            return Optional.empty();
+        }
+    }
+}

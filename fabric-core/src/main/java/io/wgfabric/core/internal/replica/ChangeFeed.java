@@ -1,0 +1,74 @@
+package io.wgfabric.core.internal.replica;
+
+import io.wgfabric.api.AuditEntry;
+import io.wgfabric.api.AuditLogCursor;
+import io.wgfabric.api.Event;
+import io.wgfabric.api.EventBatch;
+import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.node.RemovedNode;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.internal.state.model.AuditLogHashChain;
+import io.wgfabric.core.internal.state.model.FabricState;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Derives change events from the audit log. That log is already replicated and numbered. */
+final class ChangeFeed {
+    private static final int MAX_ENTRIES = 1_000;
+
+    private ChangeFeed() {}
+
+    /** Returns the change events after a position in the audit log, or empty if there are none yet. */
+    static Optional<EventBatch> after(FabricState state, AuditLogCursor cursor) {
+        FabricStateView view = new ReplicatedStateView(state);
+        AuditLogHashChain chain = state.audit();
+        long epoch = view.stateVersion().epoch();
+        long dropped = chain.count() - chain.entries().size();
+        if (cursor.epoch() < epoch || (cursor.epoch() == epoch && cursor.entry() < dropped)) {
+            return Optional.of(new EventBatch(List.of(), new AuditLogCursor(epoch, chain.count()), true));
+        }
+        if (cursor.epoch() > epoch || cursor.entry() >= chain.count()) {
+            return Optional.empty();
+        }
+        long last = Math.min(chain.count(), cursor.entry() + MAX_ENTRIES);
+        List<Event> events = chain.entries().subMap(cursor.entry(), false, last, true).values().stream()
+                .filter(entry -> entry.outcome().equals("accepted"))
+                .flatMap(entry -> events(entry, view))
+                .toList();
+        return Optional.of(new EventBatch(events, new AuditLogCursor(epoch, last), false));
+    }
+
+    private static Stream<Event> events(AuditEntry entry, FabricStateView view) {
+        String subject = entry.subject();
+        return switch (entry.action()) {
+            case "create-token" -> Stream.of(new Event.TokenCreated(new TokenId(subject)));
+            case "revoke-token" -> Stream.of(new Event.TokenRevoked(new TokenId(subject)));
+            case "join-node", "add-device" -> joinEvents(new NodeId(subject), entry.actor());
+            case "set-gateways" -> importEvents(entry, view);
+            case "remove-node" -> Stream.of(new Event.NodeLeft(new NodeId(subject)));
+            default -> NodeId.isValid(subject) ? Stream.of(new Event.NodeChanged(new NodeId(subject))) : Stream.empty();
+        };
+    }
+
+    private static Stream<Event> joinEvents(NodeId node, Actor actor) {
+        Event joined = new Event.NodeJoined(node);
+        return actor.kind() == Actor.Kind.TOKEN
+                ? Stream.of(new Event.TokenUsed(new TokenId(actor.id()), node), joined)
+                : Stream.of(joined);
+    }
+
+    /**
+     * Returns the join events for a bulk import of WireGuard clients. The clients of one import share an audit entry,
+     * so they are found by join time.
+     */
+    private static Stream<Event> importEvents(AuditEntry entry, FabricStateView view) {
+        return Stream.concat(view.nodes().stream(), view.removedNodes().stream().map(RemovedNode::node))
+                .filter(node -> node.isDevice() && node.joined().equals(entry.time()))
+                .map(Node::id)
+                .map(Event.NodeJoined::new);
+    }
+}

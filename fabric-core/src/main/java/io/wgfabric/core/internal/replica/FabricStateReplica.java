@@ -1,0 +1,572 @@
+package io.wgfabric.core.internal.replica;
+
+import io.wgfabric.api.AuditLogCursor;
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandOutcome;
+import io.wgfabric.api.CommandRejectedException;
+import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.EventBatch;
+import io.wgfabric.api.Fabric;
+import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.UnavailableException;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.Authorizer;
+import io.wgfabric.core.internal.codec.StateCodec;
+import io.wgfabric.core.internal.log.ReplicatedLog;
+import io.wgfabric.core.internal.log.ReplicatedLogException;
+import io.wgfabric.core.internal.log.ReplicatedStateMachine;
+import io.wgfabric.core.internal.presence.ClusterClock;
+import io.wgfabric.core.internal.state.CommandRegistry;
+import io.wgfabric.core.internal.state.FabricStateMachine;
+import io.wgfabric.core.internal.state.InternalCommand;
+import io.wgfabric.core.internal.state.model.CommandEnvelope;
+import io.wgfabric.core.internal.state.model.FabricState;
+import io.wgfabric.core.internal.state.model.IdempotencyTable;
+import io.wgfabric.protocol.internal.FeatureLevels;
+import io.wgfabric.protocol.internal.system.MonotonicClock;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A {@link Fabric} backed by a {@link ReplicatedLog}. It encodes commands, applies committed entries to an immutable
+ * {@link FabricState} and notifies watchers. Thread-safe.
+ *
+ * <p>Replicas compare their histories once per second. One that a majority contradicts halts with a
+ * {@link ReplicaDivergedException}; see {@link #requireConsistent}.
+ */
+public final class FabricStateReplica implements Fabric {
+    /** The timeout for commands and linearizable reads. A command that times out may still take effect. */
+    public static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    /**
+     * The number of stored items at which the cluster state counts as large. Items are nodes, tokens and command
+     * results. Replicas of a large state are compared only every 1,000 revisions.
+     */
+    private static final int LARGE_STATE_THRESHOLD = 5_000;
+
+    private static final int CHECKPOINT_INTERVAL = 1_000;
+
+    /** The capacity of the worker queue. When it is full, callers run their own tasks, which provides backpressure. */
+    private static final int MAX_QUEUED_TASKS = 10_000;
+
+    private static final Logger LOGGER = System.getLogger(FabricStateReplica.class.getName());
+
+    private final ReplicatedLog log;
+    private final ClusterClock clock;
+    private final DivergenceDetector divergenceDetector;
+    private final ConsistencyGuard consistency;
+    private final int supportedLevel;
+    private final List<Consumer<FabricStateView>> watchers = new CopyOnWriteArrayList<>();
+    private final List<Consumer<StateTransition>> transitionListeners = new CopyOnWriteArrayList<>();
+    private final ScheduledExecutorService notifier;
+    private final ThreadPoolExecutor workers;
+    private final BatchingExecutor batchingExecutor;
+
+    /** The pending {@link #changesAfter} calls. */
+    private final Set<Runnable> changeWaiters = ConcurrentHashMap.newKeySet();
+
+    private final CompletableFuture<String> stopReason = new CompletableFuture<>();
+    private final AtomicBoolean notifying = new AtomicBoolean();
+
+    private volatile FabricState state = FabricState.empty();
+    private volatile @Nullable FabricState checkpoint;
+    private volatile @Nullable Throwable haltCause;
+    private volatile @Nullable Authorizer authorizer;
+    private volatile boolean closed;
+    private final List<BiConsumer<String, byte[]>> datagramListeners = new CopyOnWriteArrayList<>();
+
+    private FabricStateReplica(ReplicatedLog log, InstantSource clock, int supportedLevel) {
+        this.log = log;
+        this.clock = new ClusterClock(clock, new MonotonicClock(clock), log);
+        this.divergenceDetector = new DivergenceDetector(log::broadcast);
+        this.consistency = new ConsistencyGuard(divergenceDetector, this::wakeChangeWaiters, this::haltDiverged);
+        this.supportedLevel = supportedLevel;
+        notifier = Executors.newSingleThreadScheduledExecutor(task -> daemon(task, "fabric-watch"));
+        int threads = Math.max(2, Runtime.getRuntime().availableProcessors());
+        workers = new ThreadPoolExecutor(
+                threads,
+                threads,
+                1,
+                TimeUnit.MINUTES,
+                new LinkedBlockingQueue<>(MAX_QUEUED_TASKS),
+                task -> daemon(task, "fabric-work"),
+                (task, pool) -> task.run());
+        workers.allowCoreThreadTimeOut(true);
+        batchingExecutor = new BatchingExecutor(workers);
+    }
+
+    private static Thread daemon(Runnable task, String name) {
+        Thread thread = new Thread(task, name);
+        thread.setDaemon(true);
+        return thread;
+    }
+
+    /** Starts the log and returns once its stored entries are applied. Closing the fabric closes the log. */
+    public static FabricStateReplica open(ReplicatedLog log, InstantSource clock) {
+        return open(log, clock, FeatureLevels.LATEST);
+    }
+
+    /**
+     * Opens a replica that supports feature levels up to {@code supportedLevel}. Tests use it to imitate another
+     * release.
+     *
+     * @throws io.wgfabric.core.internal.log.ReplicatedLogException if the level of the stored state is not supported; the
+     *     message explains the fix
+     */
+    public static FabricStateReplica open(ReplicatedLog log, InstantSource clock, int supportedLevel) {
+        FabricStateReplica fabric = new FabricStateReplica(log, clock, supportedLevel);
+        log.onBroadcast(fabric::dispatchDatagram);
+        log.start(fabric.new StateApplier());
+        var unused = fabric.notifier.scheduleWithFixedDelay(
+                fabric::tick, 0, ClusterClock.TICK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+        return fabric;
+    }
+
+    public ClusterClock clock() {
+        return clock;
+    }
+
+    /** Returns the timestamp that a command submitted now would get. It is never before the previous command's time. */
+    public Instant time() {
+        Instant stateTime = state.time();
+        return clock.clusterTime().filter(stateTime::isBefore).orElse(stateTime);
+    }
+
+    /** Adds a listener for datagrams from other managers. It must not block. Clock readings and fingerprints are filtered out. */
+    public void onDatagram(BiConsumer<String, byte[]> listener) {
+        datagramListeners.add(listener);
+    }
+
+    private void dispatchDatagram(String sender, byte[] datagram) {
+        if (!clock.receive(sender, datagram) && !divergenceDetector.receive(sender, datagram)) {
+            datagramListeners.forEach(listener -> listener.accept(sender, datagram));
+        }
+    }
+
+    private void tick() {
+        try {
+            compareWithOtherReplicas();
+            clock.tick();
+        } catch (RuntimeException e) {
+            LOGGER.log(Level.DEBUG, "Failed to exchange fingerprints and time with the other managers; retrying", e);
+        }
+    }
+
+    void compareWithOtherReplicas() {
+        if (haltCause == null) {
+            consistency.check(state, log.status());
+        }
+    }
+
+    private void haltDiverged(ReplicaDivergedException cause) {
+        halt(cause);
+        wakeChangeWaiters();
+        log.close();
+    }
+
+    private void halt(Throwable cause) {
+        haltCause = cause;
+        stopReason.complete("this replica has halted; use another manager. Cause: " + cause.getMessage());
+        LOGGER.log(Level.ERROR, "Replica halted: " + cause.getMessage(), cause);
+    }
+
+    /** Returns false if this replica has diverged, or conflicts with another one and no majority confirms either. */
+    public boolean isConsistent() {
+        return consistency.isConsistent();
+    }
+
+    /**
+     * Fails unless this replica {@linkplain #isConsistent is consistent}. Commands, linearizable reads and
+     * {@link #changesAfter} check this themselves; {@link #view} does not, so that the state can still be inspected.
+     *
+     * @throws ReplicatedLogException with the conflicting members and the remedy
+     */
+    public void requireConsistent() {
+        consistency.requireConsistent();
+    }
+
+    private CompletionStage<byte[]> append(byte[] entry) {
+        requireConsistent();
+        return log.append(entry, TIMEOUT).thenApply(consistency::requireTrusted);
+    }
+
+    private CompletionStage<Void> barrier() {
+        return CompletableFuture.runAsync(this::requireConsistent, Runnable::run)
+                .thenCompose(ignored -> log.barrier(TIMEOUT))
+                .thenRun(this::requireConsistent);
+    }
+
+    public ReplicatedLog log() {
+        return log;
+    }
+
+    public @Nullable Throwable haltCause() {
+        return haltCause;
+    }
+
+    /**
+     * Returns a stage that completes with the reason once this replica is closed or has halted. Dependent actions may
+     * run on a log thread and must not block.
+     */
+    public CompletionStage<String> stopped() {
+        return stopReason.minimalCompletionStage();
+    }
+
+    @Override
+    public CompletionStage<CommandOutcome> submit(Actor actor, RequestId request, Command command) {
+        return submit(actor, request, command, Runnable::run);
+    }
+
+    /**
+     * Submits a command that may be written to the Raft log together with other commands. The call is asynchronous.
+     * Commands passed to {@link #submit} later may overtake it.
+     */
+    public CompletionStage<CommandOutcome> submitBatched(Actor actor, RequestId request, Command command) {
+        return submit(actor, request, command, batchingExecutor);
+    }
+
+    private CompletionStage<CommandOutcome> submit(
+            Actor actor, RequestId request, Command command, Executor appendExecutor) {
+        Authorizer currentAuthorizer = authorizer;
+        Authorizer.AuthorizationRequest attempt =
+                currentAuthorizer == null ? null : CommandRegistry.authorizationRequest(view(), actor, command);
+        if (currentAuthorizer == null || attempt == null) {
+            return propose(actor, request, command, appendExecutor);
+        }
+        return CompletableFuture.completedFuture(attempt)
+                .thenCompose(currentAuthorizer::allow)
+                .orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                .exceptionally(failure -> {
+                    LOGGER.log(
+                            Level.WARNING,
+                            "Command not applied: the embedding application's "
+                                    + "authorization callback failed or timed out",
+                            failure);
+                    throw notApplied("application authorizer failed or timed out", failure);
+                })
+                .thenCompose(allowed -> allowed
+                        ? propose(actor, request, command, appendExecutor)
+                        : denied("permission denied by the host application's authorization check"));
+    }
+
+    private CompletionStage<CommandOutcome> denied(String message) {
+        CommandRejection rejection = new CommandRejection(Reason.NOT_ALLOWED, message);
+        return CompletableFuture.completedFuture(new CommandOutcome.Rejected(state.revision(), rejection));
+    }
+
+    private static ReplicatedLogException notApplied(String message, Throwable cause) {
+        return new ReplicatedLogException(ReplicatedLogException.Outcome.NOT_APPLIED, message, cause);
+    }
+
+    /** Sets the authorizer that this process consults before it proposes a command. */
+    public void setAuthorizer(Authorizer newAuthorizer) {
+        authorizer = newAuthorizer;
+    }
+
+    /**
+     * Returns the executor for cryptography and encoding. It keeps that work off the callers' threads and the Raft
+     * log's threads. Tasks must not block.
+     */
+    public Executor workers() {
+        return workers;
+    }
+
+    private CompletionStage<CommandOutcome> propose(
+            Actor actor, RequestId request, Command command, Executor appendExecutor) {
+        // This replica may not have learned yet that the level was raised.
+        return exceedsFeatureLevel(state, command)
+                ? barrier()
+                        .thenComposeAsync(ignored -> checkAndAppend(actor, request, command, appendExecutor), workers)
+                : checkAndAppend(actor, request, command, appendExecutor);
+    }
+
+    private static boolean exceedsFeatureLevel(FabricState state, Command command) {
+        Cluster cluster = state.cluster();
+        return cluster != null && cluster.level() < command.requiredFeatureLevel();
+    }
+
+    private CompletionStage<CommandOutcome> checkAndAppend(
+            Actor actor, RequestId request, Command command, Executor appendExecutor) {
+        byte[] bytes;
+        try {
+            bytes = encode(actor, request, command);
+            // Dry-run the command: one that throws would halt every replica once committed.
+            FabricState before = state;
+            var dryRun = OfflineStateLoader.applyCommand(before, bytes);
+            if (exceedsFeatureLevel(before, command) && dryRun.outcome() instanceof CommandOutcome.Rejected rejected) {
+                // It must stay out of the log, because a manager halts on a command that it cannot decode.
+                return CompletableFuture.completedFuture(
+                        new CommandOutcome.Rejected(before.revision(), rejected.rejection()));
+            }
+        } catch (RuntimeException e) {
+            return CompletableFuture.failedFuture(notApplied("cannot evaluate the command: " + e.getMessage(), e));
+        }
+        return CompletableFuture.completedFuture(bytes)
+                .thenComposeAsync(this::append, appendExecutor)
+                .thenApply(StateCodec::decodeOutcome);
+    }
+
+    private byte[] encode(Actor actor, RequestId request, Command command) {
+        // The first command sets the state's time, so it cannot wait for the managers to compare their clocks.
+        Instant fallback =
+                command instanceof InternalCommand.BootstrapCluster ? clock.instant() : CommandEnvelope.UNKNOWN_TIME;
+        Instant time = clock.clusterTime().orElse(fallback).truncatedTo(ChronoUnit.MILLIS);
+        return StateCodec.encode(
+                new CommandEnvelope(time, clock.uptime(), log.status().self(), actor, request, command));
+    }
+
+    /**
+     * Returns the cluster state to hash for the replica consistency check. Managers compare the digests to detect
+     * diverged replicas. The result is the latest state or, if the state is large, the latest at a revision that is a
+     * multiple of {@value #CHECKPOINT_INTERVAL}. All managers choose the same way.
+     *
+     * @return empty if the state is large and has not reached such a revision since this manager started
+     */
+    public Optional<FabricStateView> digestView() {
+        FabricState current = state;
+        int size = current.nodes().size()
+                + current.tokens().size()
+                + current.requests().outcomes().size();
+        return Optional.ofNullable(size < LARGE_STATE_THRESHOLD ? current : checkpoint)
+                .map(ReplicatedStateView::new);
+    }
+
+    /** Evaluates a command against the up-to-date state without appending it to the log. */
+    public CompletionStage<CommandOutcome> dryRun(Actor actor, RequestId request, Command command) {
+        return barrier()
+                .thenApply(ignored -> OfflineStateLoader.applyCommand(state, encode(actor, request, command))
+                        .outcome());
+    }
+
+    /**
+     * Returns the state that would result if each actor submitted its command in turn. Changes nothing.
+     *
+     * @throws CommandRejectedException if one of the commands would be rejected
+     */
+    public FabricStateView preview(List<Map.Entry<Actor, Command>> commands) {
+        FabricState result = state;
+        for (Map.Entry<Actor, Command> entry : commands) {
+            RequestId request = new RequestId("preview:" + UUID.randomUUID());
+            var applied = OfflineStateLoader.applyCommand(result, encode(entry.getKey(), request, entry.getValue()));
+            applied.outcome().orThrow();
+            result = applied.state();
+        }
+        return new ReplicatedStateView(result);
+    }
+
+    /**
+     * Submits a command at most once per request ID. The command is built from the latest state. Use this for commands
+     * with random data, which differ on every attempt. A retry returns the original outcome, so the caller must check
+     * its events to confirm that it came from the same kind of command.
+     */
+    public CompletionStage<CommandOutcome> submitOnce(
+            Actor actor, RequestId request, Function<FabricStateView, Command> commandFactory) {
+        return findOutcome(actor, request)
+                .thenCompose(previous -> previous.isPresent()
+                        ? CompletableFuture.completedFuture(previous.get())
+                        : submit(actor, request, commandFactory.apply(view()))
+                                .thenCompose(outcome -> isReused(outcome)
+                                        // A concurrent request with the same ID committed first.
+                                        ? findOutcome(actor, request).thenApply(original -> original.orElse(outcome))
+                                        : CompletableFuture.completedFuture(outcome)));
+    }
+
+    /** Returns the exception for a reused request ID. The ID's first use was for a different kind of request. */
+    public static CommandRejectedException requestIdReused() {
+        return new CommandRejectedException(new CommandRejection(
+                Reason.REQUEST_ID_REUSED, "request ID was already used for a different request; use a new one"));
+    }
+
+    private static boolean isReused(CommandOutcome outcome) {
+        return outcome instanceof CommandOutcome.Rejected rejected
+                && rejected.rejection().reason() == Reason.REQUEST_ID_REUSED;
+    }
+
+    private CompletionStage<Optional<CommandOutcome>> findOutcome(Actor actor, RequestId request) {
+        IdempotencyTable.RequestKey key = new IdempotencyTable.RequestKey(actor.kind(), actor.id(), request);
+        return barrier()
+                .thenApply(ignored ->
+                        Optional.ofNullable(state.requests().find(key)).map(IdempotencyTable.StoredOutcome::outcome));
+    }
+
+    @Override
+    public FabricStateView view() {
+        return new ReplicatedStateView(state);
+    }
+
+    @Override
+    public CompletionStage<FabricStateView> freshView() {
+        return barrier().thenApply(ignored -> view());
+    }
+
+    /** Returns the complete cluster state after a quorum has confirmed that it is current. Used for backups. */
+    public CompletionStage<FabricState> freshState() {
+        return barrier().thenApply(ignored -> state);
+    }
+
+    @Override
+    public CompletableFuture<EventBatch> changesAfter(AuditLogCursor cursor) {
+        CompletableFuture<EventBatch> changes = new CompletableFuture<>();
+        Runnable poll = () -> {
+            try {
+                requireConsistent();
+            } catch (ReplicatedLogException e) {
+                changes.completeExceptionally(e);
+                return;
+            }
+            ChangeFeed.after(state, cursor).ifPresent(changes::complete);
+            if (closed) {
+                changes.completeExceptionally(new UnavailableException("fabric is closed", false, null));
+            }
+        };
+        changeWaiters.add(poll);
+        var unused = changes.whenComplete((ignored, failure) -> changeWaiters.remove(poll));
+        workers.execute(poll);
+        return changes;
+    }
+
+    @Override
+    public Subscription watch(Consumer<FabricStateView> listener) {
+        watchers.add(listener);
+        return () -> watchers.remove(listener);
+    }
+
+    /**
+     * Calls the listener once for each accepted command that this replica applies from now on, in log order. Retries
+     * and commands that arrive as part of a snapshot are not reported. The listener runs on a log thread and must not
+     * block.
+     */
+    public Subscription onTransition(Consumer<StateTransition> listener) {
+        transitionListeners.add(listener);
+        return () -> transitionListeners.remove(listener);
+    }
+
+    @Override
+    public void close() {
+        stopReason.complete("fabric is closed");
+        log.close();
+        notifier.shutdownNow();
+        closed = true;
+        wakeChangeWaiters();
+        workers.shutdown();
+    }
+
+    private void wakeChangeWaiters() {
+        changeWaiters.forEach(workers::execute);
+    }
+
+    /** Notifies watchers of a change. Notifications run one at a time and deliver the latest state. */
+    private void notifyWatchers() {
+        if (!(watchers.isEmpty() && changeWaiters.isEmpty())
+                && notifying.compareAndSet(false, true)
+                && !notifier.isShutdown()) {
+            notifier.execute(() -> {
+                notifying.set(false);
+                wakeChangeWaiters();
+                notifyEach(watchers, view());
+            });
+        }
+    }
+
+    private static <T> void notifyEach(List<Consumer<T>> listeners, T value) {
+        for (Consumer<T> listener : listeners) {
+            try {
+                listener.accept(value);
+            } catch (RuntimeException e) {
+                String message = "A listener for cluster state changes threw an exception;"
+                        + " the other listeners are still notified";
+                LOGGER.log(Level.WARNING, message, e);
+            }
+        }
+    }
+
+    /** Applies committed log entries to the cluster state. Called by one thread at a time. */
+    private final class StateApplier implements ReplicatedStateMachine {
+        @Override
+        public byte[] apply(long index, byte[] command) {
+            FabricStateView before = view();
+            FabricStateMachine.ApplyResult result = OfflineStateLoader.applyCommand(state, command);
+            install(result.state());
+            // A retry returns the original outcome without creating a revision.
+            if (result.outcome() instanceof CommandOutcome.Accepted accepted
+                    && !state.revision().equals(before.revision())) {
+                notifyEach(transitionListeners, new StateTransition(before, view(), accepted.events()));
+            }
+            return StateCodec.encode(result.outcome());
+        }
+
+        /**
+         * Validates a command that another manager proposes. Also records the proposer's authenticated identity. A
+         * compromised manager can thus neither impersonate another in the audit log nor halt all replicas.
+         */
+        @Override
+        public byte[] onProposal(String member, byte[] command) {
+            CommandEnvelope envelope = StateCodec.decodeEnvelope(command);
+            return member.equals(envelope.manager()) ? command : StateCodec.encode(envelope.proposedBy(member));
+        }
+
+        @Override
+        public Supplier<byte[]> snapshot() {
+            FabricState current = state;
+            return () -> StateCodec.encode(current);
+        }
+
+        @Override
+        public void restore(byte[] snapshot) {
+            install(StateCodec.decodeState(snapshot));
+        }
+
+        /**
+         * Replaces this replica's cluster state. Halts if this software does not support its feature level, before an
+         * unknown command can arrive.
+         */
+        private void install(FabricState newState) {
+            Cluster cluster = newState.cluster();
+            if (cluster != null) {
+                FeatureLevels.findIncompatibility(cluster.level(), supportedLevel)
+                        .ifPresent(reason -> {
+                            throw new IllegalStateException(reason);
+                        });
+            }
+            clock.advanceUptime(newState.uptime());
+            if (newState.revision().number() % CHECKPOINT_INTERVAL == 0) {
+                checkpoint = newState;
+            }
+            state = newState;
+            notifyWatchers();
+        }
+
+        @Override
+        public void onHalt(Throwable cause) {
+            halt(cause);
+        }
+    }
+}

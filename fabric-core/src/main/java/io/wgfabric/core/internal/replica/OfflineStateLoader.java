@@ -1,0 +1,50 @@
+package io.wgfabric.core.internal.replica;
+
+import io.wgfabric.api.FabricStateView;
+import io.wgfabric.core.internal.codec.StateCodec;
+import io.wgfabric.core.internal.log.ReplicatedStateMachine;
+import io.wgfabric.core.internal.state.FabricStateMachine;
+import io.wgfabric.core.internal.state.model.CommandEnvelope;
+import io.wgfabric.core.internal.state.model.FabricState;
+import java.util.function.Supplier;
+
+/** Rebuilds the state from a stored snapshot and log for inspection, without joining the cluster. Not thread-safe. */
+public final class OfflineStateLoader implements ReplicatedStateMachine {
+    private FabricState state = FabricState.empty();
+
+    public static FabricStateView viewOf(FabricState state) {
+        return new ReplicatedStateView(state);
+    }
+
+    public FabricStateView view() {
+        return viewOf(state);
+    }
+
+    static FabricStateMachine.ApplyResult applyCommand(FabricState before, byte[] command) {
+        CommandEnvelope envelope = StateCodec.decodeEnvelope(command);
+        return FabricStateMachine.apply(before, envelope, StateCodec.fingerprint(envelope));
+    }
+
+    @Override
+    public byte[] apply(long index, byte[] command) {
+        FabricStateMachine.ApplyResult result = applyCommand(state, command);
+        state = result.state();
+        return StateCodec.encode(result.outcome());
+    }
+
+    @Override
+    public Supplier<byte[]> snapshot() {
+        FabricState current = state;
+        return () -> StateCodec.encode(current);
+    }
+
+    @Override
+    public void restore(byte[] snapshot) {
+        state = StateCodec.decodeState(snapshot);
+    }
+
+    @Override
+    public void onHalt(Throwable cause) {
+        throw new IllegalStateException("cannot rebuild the cluster state from the stored Raft log", cause);
+    }
+}

@@ -1,0 +1,181 @@
+package io.wgfabric.core.internal.replica;
+
+import io.wgfabric.api.AuditEntry;
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.OperatorId;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.AddressStatus;
+import io.wgfabric.api.net.PoolUsage;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.node.RemovedNode;
+import io.wgfabric.api.security.Operator;
+import io.wgfabric.api.security.SealingKeyState;
+import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.api.security.SigningKeyVersions;
+import io.wgfabric.api.security.Token;
+import io.wgfabric.core.internal.codec.StateCodec;
+import io.wgfabric.core.internal.state.model.FabricState;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
+
+/** A read-only {@link FabricStateView} of the replicated state at one revision. */
+public record ReplicatedStateView(FabricState state) implements FabricStateView {
+
+    @Override
+    public Revision revision() {
+        return state.revision();
+    }
+
+    @Override
+    public Instant time() {
+        return state.time();
+    }
+
+    @Override
+    public Optional<Cluster> cluster() {
+        return Optional.ofNullable(state.cluster());
+    }
+
+    @Override
+    public Collection<Node> nodes() {
+        return state.nodes().values();
+    }
+
+    @Override
+    public Collection<Node> managers() {
+        return state.managers();
+    }
+
+    @Override
+    public Collection<Node> routers() {
+        return state.routers();
+    }
+
+    @Override
+    public Optional<Node> node(NodeId id) {
+        return state.find(id);
+    }
+
+    @Override
+    public Optional<Node> node(NodeName name) {
+        return state.find(name);
+    }
+
+    @Override
+    public Optional<Node> node(Address address) {
+        return state.find(address);
+    }
+
+    @Override
+    public List<PoolUsage> pools() {
+        return state.addresses().pools().stream()
+                .map(pool -> state.addresses().usage(pool))
+                .toList();
+    }
+
+    @Override
+    public Optional<AddressStatus> address(Address address) {
+        return state.addresses().isAllocatable(address)
+                ? Optional.of(state.addresses().usage(address, state.time()))
+                : Optional.empty();
+    }
+
+    @Override
+    public List<AddressStatus> addresses(@Nullable Address after, int limit) {
+        return state.addresses().listAfter(after, limit).stream()
+                .map(address -> state.addresses().usage(address, state.time()))
+                .toList();
+    }
+
+    @Override
+    public boolean isRemovedManager(NodeId id) {
+        return state.removed().managers().containsKey(id);
+    }
+
+    @Override
+    public List<RemovedNode> removedNodes() {
+        return state.removed().nodes().oldestFirst().stream()
+                .filter(this::isWithinRetention)
+                .toList();
+    }
+
+    @Override
+    public Optional<RemovedNode> removedNode(NodeId id) {
+        return Optional.ofNullable(state.removed().nodes().find(id)).filter(this::isWithinRetention);
+    }
+
+    private boolean isWithinRetention(RemovedNode removed) {
+        return removed.removed().plus(ClusterLimits.TOMBSTONE_RETENTION).isAfter(state.time());
+    }
+
+    @Override
+    public Collection<Token> tokens() {
+        return state.tokens().values();
+    }
+
+    @Override
+    public Optional<Token> token(TokenId id) {
+        return Optional.ofNullable(state.tokens().get(id));
+    }
+
+    @Override
+    public Optional<Bytes> publicKey(String name) {
+        return Optional.ofNullable(state.keyring().publicKeys().get(name));
+    }
+
+    @Override
+    public Optional<Bytes> sealedSecret(String name) {
+        return Optional.ofNullable(state.keyring().secrets().get(name));
+    }
+
+    @Override
+    public SortedMap<String, Bytes> sealedSecrets() {
+        return state.keyring().secrets();
+    }
+
+    @Override
+    public SealingKeyState sealingKeyState() {
+        return state.keyring().sealing();
+    }
+
+    @Override
+    public SigningKeyVersions signingKeyGenerations(SigningKeyType key) {
+        return state.keyring().signing().getOrDefault(key, SigningKeyVersions.INITIAL);
+    }
+
+    @Override
+    public Optional<Operator> operator(OperatorId id) {
+        return Optional.ofNullable(state.operators().get(id));
+    }
+
+    @Override
+    public Collection<Operator> operators() {
+        return state.operators().values();
+    }
+
+    @Override
+    public List<AuditEntry> audit() {
+        return List.copyOf(state.audit().entries().values());
+    }
+
+    @Override
+    public List<AuditEntry> routineAudit() {
+        return List.copyOf(state.routineAudit().entries().values());
+    }
+
+    @Override
+    public Bytes digest() {
+        return StateCodec.digest(state);
+    }
+}

@@ -1,0 +1,65 @@
+package io.wgfabric.core.internal.state;
+
+import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
+import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
+
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.Command.SetPolicy;
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.Event;
+import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.MessageCode;
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.policy.PolicyVersion;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Handles changes to the access policy and maintains its version history. */
+final class AccessPolicyHandler {
+    private static final String SUBJECT = "policy";
+
+    private AccessPolicyHandler() {}
+
+    static CommandHandlerResult set(StateTransaction tx, SetPolicy command) {
+        AccessPolicy policy = command.policy();
+        if (policy != null) {
+            Optional<Message> error = policy.inputError();
+            if (error.isPresent()) {
+                return rejected(SUBJECT, Reason.INVALID, error.get());
+            }
+        }
+        CommandHandlerResult result = store(tx, policy);
+        return result.isRejected() || command.mergeTenants() == null
+                ? result
+                : accepted(SUBJECT, MessageCode.POLICY_MERGE_CONFIRMED, result.message());
+    }
+
+    /** Adds a version to the policy history and makes it the active one. */
+    static CommandHandlerResult store(StateTransaction tx, @Nullable AccessPolicy policy) {
+        Cluster cluster = tx.requireCluster();
+        Optional<Message> error = policy == null ? Optional.empty() : policy.validationError();
+        if (error.isPresent()) {
+            return rejected(SUBJECT, Reason.INVALID, error.get());
+        }
+        CommandHandlerResult unapproved =
+                policy == null ? null : NameGuard.validateReferences(tx, SUBJECT, policy.nodeNames());
+        if (unapproved != null) {
+            return unapproved;
+        }
+        List<PolicyVersion> versions = new ArrayList<>(cluster.policyVersions());
+        int number = versions.isEmpty() ? 1 : versions.get(versions.size() - 1).number() + 1;
+        versions.add(new PolicyVersion(number, tx.time, tx.actor, policy));
+        if (versions.size() > ClusterLimits.MAX_POLICY_VERSIONS) {
+            versions.remove(0);
+        }
+        tx.cluster = cluster.withPolicies(List.copyOf(versions));
+        tx.events.add(new Event.PolicySet(number));
+        Object summary = policy == null
+                ? MessageCode.POLICY_ABSENT.with()
+                : MessageCode.POLICY_RULE_COUNT.with(policy.rules().size());
+        return accepted(SUBJECT, MessageCode.POLICY_SET, number, summary);
+    }
+}

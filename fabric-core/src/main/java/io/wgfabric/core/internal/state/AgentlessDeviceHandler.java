@@ -1,0 +1,360 @@
+package io.wgfabric.core.internal.state;
+
+import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
+import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
+
+import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.MessageCode;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.AgentlessDeviceSpec;
+import io.wgfabric.api.node.GatewaySettings;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.node.Node.NameOrigin;
+import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.api.node.NodeRoutingConfig;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.Token;
+import io.wgfabric.core.internal.state.model.FabricState;
+import io.wgfabric.core.internal.state.model.GatewaySet;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Handles the commands for agentless WireGuard clients (devices) and the gateway nodes that serve them. */
+public final class AgentlessDeviceHandler {
+    /** The name of the secret that stores the WireGuard private key for serving agentless clients. */
+    public static final String GATEWAY_KEY_NAME = "gateway-key";
+
+    private static final String SUBJECT = "gateways";
+    private static final int MAX_SEALED_BYTES = 128;
+
+    private AgentlessDeviceHandler() {}
+
+    /** Returns the name of the cluster secret that holds a device's pre-shared key. */
+    public static String pskSecretName(NodeId device) {
+        return "device-key-" + device;
+    }
+
+    static CommandHandlerResult setGateways(StateTransaction tx, InternalCommand.SetGateways command) {
+        Message error = validate(tx, command);
+        if (error != null) {
+            return rejected(SUBJECT, Reason.INVALID, error);
+        }
+        for (Prefix pool : command.pools()) {
+            CommandHandlerResult result = AddressAllocationHandler.addPool(tx, new Command.AddPool(pool));
+            if (result.isRejected()) {
+                return result;
+            }
+        }
+        CommandHandlerResult rejection = storeSecret(tx, GATEWAY_KEY_NAME, command.secret(), command.sealing());
+        rejection = rejection == null ? applyGatewaySettings(tx, command.shared()) : rejection;
+        if (rejection != null) {
+            return rejection;
+        }
+        assignGateways(tx, command.nodes());
+        for (AgentlessDeviceSpec device : command.devices()) {
+            CommandHandlerResult result =
+                    admit(tx, new InternalCommand.AddDevice(null, device, command.sealing()), true);
+            if (result.isRejected()) {
+                return result;
+            }
+        }
+        GatewaySettings shared = command.shared();
+        Object imported = command.devices().isEmpty()
+                ? ""
+                : MessageCode.SUFFIX_DEVICES_IMPORTED.with(command.devices().size());
+        return accepted(SUBJECT, MessageCode.GATEWAYS_SET, command.nodes(), shared.endpoint(), shared.key(), imported);
+    }
+
+    private static void assignGateways(StateTransaction tx, List<NodeId> gateways) {
+        for (Node node : tx.nodes().values()) {
+            boolean isGateway = gateways.contains(node.id());
+            if (isGateway || node.id().equals(node.routing().gateway())) {
+                tx.updateNode(node.withRouting(node.routing().withGateway(isGateway ? node.id() : null)));
+            }
+        }
+    }
+
+    /**
+     * Drops the gateways' address in a removed pool. With their last address, they also give up their key and port,
+     * which may belong to an imported server that is running again.
+     */
+    static void dropGatewayAddress(StateTransaction tx, Prefix pool) {
+        GatewaySettings current = gatewaySettings(tx);
+        if (current == null) {
+            return;
+        }
+        List<Address> remaining = current.addresses().stream()
+                .filter(address -> !pool.contains(address))
+                .toList();
+        if (remaining.isEmpty()) {
+            tx.cluster = tx.requireCluster().withGateways(null);
+            tx.secrets = tx.secrets.minus(GATEWAY_KEY_NAME);
+            assignGateways(tx, List.of());
+        } else {
+            tx.cluster = tx.requireCluster()
+                    .withGateways(new GatewaySettings(current.key(), current.host(), current.port(), remaining));
+        }
+    }
+
+    private static @Nullable GatewaySettings gatewaySettings(StateTransaction tx) {
+        return tx.cluster == null ? null : tx.cluster.gateways();
+    }
+
+    private static @Nullable Message validate(StateTransaction tx, InternalCommand.SetGateways command) {
+        if (command.nodes().size() > ClusterLimits.MAX_GATEWAYS) {
+            return MessageCode.GATEWAY_LIMIT_REACHED.with(ClusterLimits.MAX_GATEWAYS);
+        }
+        GatewaySettings current = gatewaySettings(tx);
+        if (current == null || !current.key().equals(command.shared().key())) {
+            // The system actor may only create the first key, so that two racing managers cannot replace each other's
+            // key.
+            if (command.secret() == null || (current != null && tx.actor.kind() == Actor.Kind.SYSTEM)) {
+                return MessageCode.GATEWAYS_CHANGED_CONCURRENTLY.with();
+            }
+            if (!command.devices().isEmpty() && countDevices(tx) > 0) {
+                return MessageCode.GATEWAY_KEY_IN_USE.with();
+            }
+        }
+        int port = command.shared().port();
+        for (NodeId id : command.nodes()) {
+            Node node = tx.nodes().get(id);
+            if (node == null || !node.isHub()) {
+                return MessageCode.GATEWAY_NOT_HUB.with(node == null ? id : node.name());
+            }
+            if (node.endpoints().mainPort() == port || node.endpoints().sparePort() == port) {
+                return MessageCode.GATEWAY_PORT_CONFLICT.with(port, node.name());
+            }
+        }
+        return null;
+    }
+
+    /** Returns why an accepted command must be undone to keep the existing devices working, or null. */
+    static @Nullable Message checkGatewayChange(FabricState before, StateTransaction tx, Command command) {
+        // Quarantine, token revocation and expiry always succeed.
+        boolean checked = (command instanceof InternalCommand.SetGateways set && !Boolean.TRUE.equals(set.force()))
+                || command instanceof InternalCommand.ImportServer
+                || command instanceof InternalCommand.OfferRoutes
+                || command instanceof Command.SetHub
+                || (command instanceof Command.RemoveNode && tx.actor.kind() != Actor.Kind.SYSTEM);
+        GatewaySettings previous =
+                before.cluster() == null ? null : before.cluster().gateways();
+        GatewaySettings next = gatewaySettings(tx);
+        if (!checked || previous == null || next == null) {
+            return null;
+        }
+        GatewaySet after = GatewaySet.of(next, tx.nodes().values());
+        return GatewaySet.of(previous, before.nodeTable().byId().values())
+                .findRegression(after)
+                .map(reason -> MessageCode.GATEWAY_CHANGE_NEEDS_FORCE.with(reason, after.names(), next.port()))
+                .orElse(null);
+    }
+
+    private static long countDevices(StateTransaction tx) {
+        return tx.nodes().values().stream().filter(Node::isDevice).count();
+    }
+
+    /** Stores an encrypted secret, if one is given. Returns a rejection if it could not be decrypted later. */
+    private static @Nullable CommandHandlerResult storeSecret(
+            StateTransaction tx, String name, @Nullable Bytes secret, int sealingGeneration) {
+        if (secret == null) {
+            return null;
+        }
+        if (sealingGeneration != tx.sealing.generation()) {
+            return rejected(name, Reason.SEALING_OUTDATED, MessageCode.SEALING_KEY_OUTDATED);
+        }
+        if (secret.length() == 0 || secret.length() > MAX_SEALED_BYTES) {
+            return rejected(name, Reason.INVALID, MessageCode.SEALED_KEY_LENGTH_INVALID, MAX_SEALED_BYTES);
+        }
+        tx.secrets = tx.secrets.plus(name, secret);
+        return null;
+    }
+
+    /**
+     * Stores the settings of the gateways that serve agentless clients. Also reserves the gateways' overlay addresses.
+     * Returns a rejection if an address is unavailable.
+     */
+    private static @Nullable CommandHandlerResult applyGatewaySettings(StateTransaction tx, GatewaySettings requested) {
+        GatewaySettings current = gatewaySettings(tx);
+        List<Address> currentAddresses = current == null ? List.of() : current.addresses();
+        List<Address> addresses = requested.addresses().isEmpty() ? currentAddresses : requested.addresses();
+        if (addresses.isEmpty()) {
+            Address unused = tx.addresses.nextUnused(tx.addresses.hasPool(true));
+            if (unused == null) {
+                return rejected(SUBJECT, Reason.POOL_EXHAUSTED, MessageCode.GATEWAY_ADDRESSES_EXHAUSTED);
+            }
+            addresses = List.of(unused);
+        }
+        currentAddresses.forEach(address -> tx.addresses = tx.addresses.unreserve(address));
+        for (Address address : addresses) {
+            if (isNetworkAddress(tx, address)) {
+                // Linux accepts it on an interface. It is never allocated, so it needs no reservation.
+                continue;
+            }
+            CommandHandlerResult result = AddressAllocationHandler.reserve(
+                    tx, new Command.ReserveAddress(address, GatewaySettings.RESERVED_NAME));
+            if (result.isRejected()) {
+                return result;
+            }
+        }
+        tx.cluster = Objects.requireNonNull(tx.cluster)
+                .withGateways(new GatewaySettings(requested.key(), requested.host(), requested.port(), addresses));
+        return null;
+    }
+
+    private static boolean isNetworkAddress(StateTransaction tx, Address address) {
+        return tx.requireCluster().pools().stream()
+                .anyMatch(pool -> pool.address().equals(address));
+    }
+
+    static CommandHandlerResult add(StateTransaction tx, InternalCommand.AddDevice command) {
+        return admit(tx, command, false);
+    }
+
+    static CommandHandlerResult admit(StateTransaction tx, InternalCommand.AddDevice command, boolean imported) {
+        AgentlessDeviceSpec device = command.device();
+        NodeId id = device.id();
+        NodePublicKeys keys = new NodePublicKeys(device.key(), device.key());
+        Token token = command.token() == null ? null : tx.tokens.get(command.token());
+        NodeName name = JoinHandler.nameOf(id, device.name(), token);
+        // An import derives names from comments and numbers the duplicates, so no operator chose them.
+        NameOrigin origin = imported ? NameOrigin.NODE : NameGuard.originOf(token, name);
+        List<Address> addresses = new ArrayList<>(device.addresses());
+        CommandHandlerResult rejection = Stream.<Supplier<@Nullable CommandHandlerResult>>of(
+                        () -> validateToken(tx, command),
+                        () -> validate(tx, device),
+                        () -> NameGuard.validateClaim(tx, id, name, origin, token),
+                        () -> JoinHandler.validate(tx, id, name, keys),
+                        () -> storeSecret(tx, pskSecretName(id), device.presharedKey(), command.sealing()),
+                        () -> addresses.isEmpty()
+                                ? JoinHandler.allocateAddresses(tx, id, name, token, addresses)
+                                : lease(tx, device))
+                .map(Supplier::get)
+                .filter(Objects::nonNull)
+                .findFirst()
+                .orElse(null);
+        if (rejection != null) {
+            return rejection;
+        }
+        JoinHandler.consumeToken(tx, token, id);
+        tx.addNode(new Node(
+                id,
+                name,
+                token == null ? device.tags() : token.tags(),
+                new Node.Enrollment(
+                        NodeRole.DEVICE, List.copyOf(addresses), command.token(), tx.time, false, null, device.ttl()),
+                JoinHandler.initialStatus(tx, token, name),
+                new Node.KeyState(keys, null, null),
+                new Node.Connectivity(NodeEndpoints.NONE, null, NodeRoutingConfig.NONE.withGateway(initialGateway(tx))),
+                origin));
+        Message detail = MessageCode.DEVICE_ADDED.with(
+                name, addresses, token == null ? "" : MessageCode.SUFFIX_TOKEN.with(token.id()));
+        if (device.routes().isEmpty()) {
+            return accepted(id, detail);
+        }
+        CommandHandlerResult routeResult =
+                SubnetRoutingHandler.approve(tx, new Command.ApproveRoutes(id, device.routes(), device.sameSite()));
+        return routeResult.isRejected()
+                ? routeResult
+                : accepted(id, MessageCode.DEVICE_ADDED_WITH_ROUTES, detail, device.routes());
+    }
+
+    private static @Nullable CommandHandlerResult validateToken(
+            StateTransaction tx, InternalCommand.AddDevice command) {
+        TokenId token = command.token();
+        AgentlessDeviceSpec device = command.device();
+        boolean usesDefaults = device.routes().isEmpty() && device.addresses().isEmpty();
+        if (tx.actor.kind() == Actor.Kind.TOKEN
+                && !(usesDefaults && token != null && token.text().equals(tx.actor.id()))) {
+            return rejected(device.id(), Reason.NOT_ALLOWED, MessageCode.DEVICE_OPTIONS_NEED_OPERATOR);
+        }
+        return token == null ? null : TokenHandler.validate(tx, token, NodeRole.DEVICE);
+    }
+
+    private static @Nullable CommandHandlerResult validate(StateTransaction tx, AgentlessDeviceSpec device) {
+        GatewaySettings settings = gatewaySettings(tx);
+        if (settings == null || initialGateway(tx) == null) {
+            return rejected(device.id(), Reason.INVALID, MessageCode.GATEWAY_MISSING);
+        }
+        if (settings.key().equals(device.key())) {
+            return rejected(device.id(), Reason.KEY_TAKEN, MessageCode.DEVICE_KEY_TAKEN);
+        }
+        if (tx.ownerOf(device.name()) != null && tx.actor.kind() != Actor.Kind.TOKEN) {
+            return rejected(device.id(), Reason.NAME_TAKEN, MessageCode.DEVICE_NAME_TAKEN, device.name());
+        }
+        if (countDevices(tx) >= ClusterLimits.MAX_DEVICES) {
+            return rejected(
+                    device.id(), Reason.LIMIT_REACHED, MessageCode.DEVICE_LIMIT_REACHED, ClusterLimits.MAX_DEVICES);
+        }
+        Message error = validateTtl(device.ttl());
+        error = error == null ? TokenHandler.validate(device.tags()) : error;
+        return error == null ? null : rejected(device.id(), Reason.INVALID, error);
+    }
+
+    static @Nullable Message validateTtl(@Nullable Duration ttl) {
+        return ttl != null && (ttl.toSeconds() < 1 || ttl.compareTo(ClusterLimits.MAX_DEVICE_TTL) > 0)
+                ? MessageCode.DEVICE_TTL_INVALID.with(ClusterLimits.MAX_DEVICE_TTL.toDays())
+                : null;
+    }
+
+    /**
+     * Assigns a new device the IP addresses listed in its spec. Returns a rejection if one is unavailable, otherwise
+     * null.
+     */
+    private static @Nullable CommandHandlerResult lease(StateTransaction tx, AgentlessDeviceSpec device) {
+        for (Address address : device.addresses()) {
+            Message error = tx.addresses.checkAvailable(address, device.name(), null, tx.time);
+            if (error != null) {
+                return rejected(device.id(), Reason.ADDRESS_TAKEN, MessageCode.DEVICE_REJECTED, device.name(), error);
+            }
+            tx.addresses = tx.addresses.lease(address, device.id());
+        }
+        return null;
+    }
+
+    /**
+     * Returns the gateway node that a new agentless client will most likely connect to.
+     * This is the node whose address is in the gateway settings, or else the oldest gateway.
+     */
+    private static @Nullable NodeId initialGateway(StateTransaction tx) {
+        String host = Objects.requireNonNull(gatewaySettings(tx)).host();
+        return tx.nodes().values().stream()
+                .filter(node -> node.isActive() && node.isGateway())
+                .min(Comparator.comparing((Node node) -> node.endpoints().addresses().stream()
+                                .map(Address::toString)
+                                .noneMatch(host::equals))
+                        .thenComparing(Node::joined))
+                .map(Node::id)
+                .orElse(null);
+    }
+
+    static CommandHandlerResult move(StateTransaction tx, InternalCommand.MoveDevices command) {
+        Node gateway = tx.nodes().get(command.gateway());
+        if (gateway == null || !gateway.isActive() || !gateway.isGateway()) {
+            return rejected(command.gateway(), Reason.NODE_WRONG_STATE, MessageCode.GATEWAY_NOT_ACTIVE);
+        }
+        for (NodeId id : command.devices()) {
+            Node device = tx.nodes().get(id);
+            if (device != null && device.isDevice()) {
+                tx.updateNode(device.withRouting(device.routing().withGateway(gateway.id())));
+            }
+        }
+        return accepted(
+                gateway.id(), MessageCode.DEVICES_MOVED, command.devices().size());
+    }
+}

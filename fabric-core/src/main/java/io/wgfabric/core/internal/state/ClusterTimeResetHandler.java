@@ -1,0 +1,106 @@
+package io.wgfabric.core.internal.state;
+
+import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
+import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
+
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.Event;
+import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.common.MessageCode;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.node.RemovedNode;
+import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.api.security.SigningKeyVersions;
+import io.wgfabric.api.security.Token;
+import io.wgfabric.core.internal.state.model.AddressAllocator;
+import io.wgfabric.core.internal.state.model.AddressAllocator.AddressHold;
+import io.wgfabric.core.internal.state.model.AddressAllocator.AddressPool;
+import io.wgfabric.core.internal.state.model.CommandEnvelope;
+import io.wgfabric.core.internal.state.model.TombstoneTable;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.pcollections.TreePMap;
+
+/**
+ * Handles the command that resets the state machine's clock. A reset is needed after a faulty system clock has moved it
+ * into the future. Scans the whole state.
+ */
+final class ClusterTimeResetHandler {
+    private static final String SUBJECT = "time";
+
+    private ClusterTimeResetHandler() {}
+
+    static CommandHandlerResult set(StateTransaction tx, CommandEnvelope envelope) {
+        if (envelope.time().equals(CommandEnvelope.UNKNOWN_TIME)) {
+            return rejected(SUBJECT, Reason.INVALID, MessageCode.TIME_UNKNOWN);
+        }
+        Instant before = tx.time;
+        Instant now = envelope.time();
+        List<NodeId> releasedEarly = new ArrayList<>();
+        tx.time = now;
+        if (before.isAfter(now)) {
+            clampNodeTimes(tx, now, releasedEarly);
+            clampOtherTimes(tx, now);
+        }
+        tx.events.add(new Event.TimeSet(before, now, List.copyOf(releasedEarly)));
+        Object note = releasedEarly.isEmpty() ? "" : MessageCode.SUFFIX_RELEASED_EARLY.with(releasedEarly);
+        return accepted(SUBJECT, MessageCode.TIME_SET, before, now, note);
+    }
+
+    private static void clampNodeTimes(StateTransaction tx, Instant now, List<NodeId> releasedEarly) {
+        for (Node node : tx.nodes().values()) {
+            if (node.isActive() && node.status().since().isAfter(now) && NodeQuarantineHandler.hasExpiredCause(node)) {
+                releasedEarly.add(node.id());
+            }
+            // Replace nodes without emitting events, because one event per node would be stored with the outcome. No
+            // index depends on time.
+            tx.nodeTable = tx.nodeTable.plus(node.clampTimesTo(now));
+        }
+    }
+
+    private static void clampOtherTimes(StateTransaction tx, Instant now) {
+        for (Token token : tx.tokens.values()) {
+            tx.tokens = tx.tokens.plus(token.id(), token.clampTimesTo(now));
+        }
+        AddressAllocator allocator = tx.addresses;
+        TreePMap<Address, AddressHold> holds = allocator.holds();
+        for (Map.Entry<Address, AddressHold> entry : allocator.holds().entrySet()) {
+            holds = holds.plus(entry.getKey(), clampHold(tx, entry.getValue(), now));
+        }
+        List<Prefix> pools = allocator.pools().stream().map(AddressPool::prefix).toList();
+        tx.addresses = AddressAllocator.restore(pools, allocator.leases(), holds, allocator.reserved());
+        for (Map.Entry<SigningKeyType, SigningKeyVersions> entry : tx.signing.entrySet()) {
+            SigningKeyVersions generations = entry.getValue();
+            if (generations.since().isAfter(now)) {
+                tx.signing = tx.signing.plus(
+                        entry.getKey(),
+                        new SigningKeyVersions(generations.oldest(), generations.used(), generations.newest(), now));
+            }
+        }
+        tx.removedNodes = TombstoneTable.of(tx.removedNodes.oldestFirst().stream()
+                .map(tombstone -> tombstone.removed().isAfter(now)
+                        ? new RemovedNode(tombstone.node().clampTimesTo(now), now, tombstone.reason(), tombstone.by())
+                        : tombstone)
+                .toList());
+        Cluster cluster = tx.cluster;
+        if (cluster != null && cluster.created().isAfter(now)) {
+            tx.cluster = cluster.withCreated(now);
+        }
+    }
+
+    /**
+     * Limits how long an IP address stays unavailable for allocation. The limit is the expiry of its join token, if it
+     * has one, and otherwise the usual reuse delay.
+     */
+    private static AddressHold clampHold(StateTransaction tx, AddressHold hold, Instant now) {
+        Token token = hold.token() == null ? null : tx.tokens.get(hold.token());
+        Instant latest = token == null ? now.plus(ClusterLimits.ADDRESS_COOL_DOWN) : token.expires();
+        return hold.until().isAfter(latest) ? new AddressHold(latest, hold.token()) : hold;
+    }
+}

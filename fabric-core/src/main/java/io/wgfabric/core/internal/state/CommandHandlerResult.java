@@ -1,0 +1,37 @@
+package io.wgfabric.core.internal.state;
+
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.MessageCode;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The result of a command handler. The subject is hashed into the state, so it cannot be reworded without a new feature
+ * level.
+ *
+ * @param message the audit detail if the command was accepted, otherwise the rejection message
+ * @param reason null if the command was accepted
+ */
+record CommandHandlerResult(
+        String subject, Message message, @Nullable Reason reason) {
+
+    static CommandHandlerResult accepted(Object subject, Message detail) {
+        return new CommandHandlerResult(subject.toString(), detail, null);
+    }
+
+    static CommandHandlerResult accepted(Object subject, MessageCode code, Object... arguments) {
+        return accepted(subject, code.with(arguments));
+    }
+
+    static CommandHandlerResult rejected(Object subject, Reason reason, Message message) {
+        return new CommandHandlerResult(subject.toString(), message, reason);
+    }
+
+    static CommandHandlerResult rejected(Object subject, Reason reason, MessageCode code, Object... arguments) {
+        return rejected(subject, reason, code.with(arguments));
+    }
+
+    boolean isRejected() {
+        return reason != null;
+    }
+}

@@ -1,0 +1,346 @@
+package io.wgfabric.core.internal.state;
+
+import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.admins;
+import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.operators;
+import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.operatorsOrSelf;
+import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.self;
+import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.system;
+
+import io.wgfabric.api.Command;
+import io.wgfabric.api.Command.AddPool;
+import io.wgfabric.api.Command.ApproveNode;
+import io.wgfabric.api.Command.ApproveRoutes;
+import io.wgfabric.api.Command.ChangeDns;
+import io.wgfabric.api.Command.CreateOperator;
+import io.wgfabric.api.Command.QuarantineNode;
+import io.wgfabric.api.Command.ReleaseAddress;
+import io.wgfabric.api.Command.ReleaseNode;
+import io.wgfabric.api.Command.RemoveNode;
+import io.wgfabric.api.Command.RemovePool;
+import io.wgfabric.api.Command.RenameNode;
+import io.wgfabric.api.Command.RenewDevice;
+import io.wgfabric.api.Command.RenewNode;
+import io.wgfabric.api.Command.ReserveAddress;
+import io.wgfabric.api.Command.RetireSigningKey;
+import io.wgfabric.api.Command.RevokeOperator;
+import io.wgfabric.api.Command.RevokeToken;
+import io.wgfabric.api.Command.RotateNodeKey;
+import io.wgfabric.api.Command.SetHub;
+import io.wgfabric.api.Command.SetIdentityProvider;
+import io.wgfabric.api.Command.SetMeshPolicy;
+import io.wgfabric.api.Command.SetPolicy;
+import io.wgfabric.api.Command.SetTime;
+import io.wgfabric.api.Command.SetUpstream;
+import io.wgfabric.api.Command.TagNode;
+import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.Authorizer;
+import io.wgfabric.api.security.Operator;
+import io.wgfabric.core.internal.state.InternalCommand.AddDevice;
+import io.wgfabric.core.internal.state.InternalCommand.AddTenant;
+import io.wgfabric.core.internal.state.InternalCommand.AdvanceRotation;
+import io.wgfabric.core.internal.state.InternalCommand.BootstrapCluster;
+import io.wgfabric.core.internal.state.InternalCommand.BypassHub;
+import io.wgfabric.core.internal.state.InternalCommand.CreateToken;
+import io.wgfabric.core.internal.state.InternalCommand.EndQuarantine;
+import io.wgfabric.core.internal.state.InternalCommand.JoinNode;
+import io.wgfabric.core.internal.state.InternalCommand.MoveDevices;
+import io.wgfabric.core.internal.state.InternalCommand.OfferRoutes;
+import io.wgfabric.core.internal.state.InternalCommand.PublishKey;
+import io.wgfabric.core.internal.state.InternalCommand.RaiseLevel;
+import io.wgfabric.core.internal.state.InternalCommand.RecordRefusal;
+import io.wgfabric.core.internal.state.InternalCommand.RecoverCluster;
+import io.wgfabric.core.internal.state.InternalCommand.RotateSealingKey;
+import io.wgfabric.core.internal.state.InternalCommand.RotateSigningKey;
+import io.wgfabric.core.internal.state.InternalCommand.SetGateways;
+import io.wgfabric.core.internal.state.InternalCommand.SetIdentityProviderWithSecret;
+import io.wgfabric.core.internal.state.InternalCommand.SetPresharedKeys;
+import io.wgfabric.core.internal.state.InternalCommand.UpdateNode;
+import io.wgfabric.core.internal.state.InternalCommand.UseRouter;
+import io.wgfabric.core.internal.state.InternalCommand.UseSigningKey;
+import io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement;
+import io.wgfabric.core.internal.state.model.CommandEnvelope;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Maps each command type to its log tag, required permission and handler. The tag without its
+ * version is the command's name in the audit log.
+ *
+ * <p>A released tag never changes its meaning. A changed command gets a new tag, and the old one must remain readable.
+ */
+public final class CommandRegistry {
+    private static final List<CommandDefinition<?>> DEFINITIONS = List.of(
+            define(
+                    "bootstrap-cluster/1",
+                    BootstrapCluster.class,
+                    c -> system(c.cluster()),
+                    ClusterLifecycleHandler::bootstrap),
+            define("create-token/1", CreateToken.class, c -> operators(c.token()), TokenHandler::create),
+            define("revoke-token/1", RevokeToken.class, c -> operators(c.token()), TokenHandler::revoke),
+            define(
+                    "join-node/1",
+                    JoinNode.class,
+                    c -> new PermissionRequirement(c.node(), null, false, true),
+                    (tx, envelope, c) -> JoinHandler.join(tx, envelope.actor(), c)),
+            define("update-node/1", UpdateNode.class, c -> self(c.node()), NodeCommandHandler::update),
+            define("remove-node/1", RemoveNode.class, c -> operatorsOrSelf(c.node()), NodeCommandHandler::remove),
+            define(
+                    "quarantine-node/1",
+                    QuarantineNode.class,
+                    c -> operators(c.node()),
+                    NodeQuarantineHandler::quarantine),
+            define("release-node/1", ReleaseNode.class, c -> operators(c.node()), NodeQuarantineHandler::release),
+            define(
+                    "rotate-node-key/1",
+                    RotateNodeKey.class,
+                    c -> operatorsOrSelf(c.node()),
+                    KeyRotationHandler::rotate),
+            define("publish-key/1", PublishKey.class, c -> self(c.node()), KeyRotationHandler::publish),
+            define("advance-rotation/1", AdvanceRotation.class, c -> system(c.node()), KeyRotationHandler::advance),
+            define(
+                    "record-refusal/1",
+                    RecordRefusal.class,
+                    c -> system(c.subject()),
+                    PermissionChecker::recordRejection),
+            define(
+                    "raise-level/1",
+                    RaiseLevel.class,
+                    c -> system("level " + c.level()),
+                    FeatureLevelUpgradeHandler::raise),
+            define(
+                    "recover-cluster/1",
+                    RecoverCluster.class,
+                    c -> new PermissionRequirement(
+                            c.survivor(), null, false, false, Operator.AccessLevel.OPERATOR, false, true),
+                    ClusterLifecycleHandler::recover),
+            define(
+                    "rotate-sealing-key/1",
+                    RotateSealingKey.class,
+                    c -> admins("generation " + c.generation()),
+                    SealingKeyHandler::rotate),
+            define("add-pool/1", AddPool.class, c -> admins(c.pool()), AddressAllocationHandler::addPool),
+            // A manager can add a pool by importing a server, so it can also undo that.
+            define(
+                    "remove-pool/1",
+                    RemovePool.class,
+                    c -> admins(c.pool()).allowingManagers(),
+                    AddressAllocationHandler::removePool),
+            define(
+                    "reserve-address/1",
+                    ReserveAddress.class,
+                    c -> operators(c.address()),
+                    AddressAllocationHandler::reserve),
+            define(
+                    "release-address/1",
+                    ReleaseAddress.class,
+                    c -> operators(c.address()),
+                    AddressAllocationHandler::release),
+            define(
+                    "create-operator/1",
+                    CreateOperator.class,
+                    c -> admins(c.operator().id()).allowingManagers(),
+                    OperatorCredentialHandler::create),
+            define(
+                    "revoke-operator/1",
+                    RevokeOperator.class,
+                    c -> admins(c.operator()),
+                    OperatorCredentialHandler::revoke),
+            define("approve-node/1", ApproveNode.class, c -> operators(c.node()), NodeCommandHandler::approve),
+            define("end-quarantine/1", EndQuarantine.class, c -> system(c.node()), NodeQuarantineHandler::expire),
+            define(
+                    "rotate-signing-key/1",
+                    RotateSigningKey.class,
+                    c -> admins(SigningKeyHandler.subject(c.key(), c.generation())),
+                    SigningKeyHandler::rotate),
+            define(
+                    "use-signing-key/1",
+                    UseSigningKey.class,
+                    c -> system(SigningKeyHandler.subject(c.key(), c.generation())),
+                    SigningKeyHandler::activate),
+            define(
+                    "retire-signing-key/1",
+                    RetireSigningKey.class,
+                    c -> admins(SigningKeyHandler.subject(c.key(), c.generation())),
+                    SigningKeyHandler::retire),
+            define(
+                    "set-mesh-policy/1",
+                    SetMeshPolicy.class,
+                    c -> admins("mesh"),
+                    SubnetRoutingHandler::setMeshSettings),
+            define(
+                    "set-preshared-keys/1",
+                    SetPresharedKeys.class,
+                    c -> admins("pre-shared keys"),
+                    PresharedKeyHandler::set),
+            define("set-hub/1", SetHub.class, c -> operators(c.node()), SubnetRoutingHandler::setHub),
+            define("set-ipv6/1", InternalCommand.SetIpv6.class, c -> self(c.node()), NodeCommandHandler::setIpv6),
+            define("offer-routes/1", OfferRoutes.class, c -> self(c.node()), SubnetRoutingHandler::advertise),
+            define("approve-routes/1", ApproveRoutes.class, c -> operators(c.node()), SubnetRoutingHandler::approve),
+            define(
+                    "set-time/1",
+                    SetTime.class,
+                    c -> admins("time"),
+                    (tx, envelope, c) -> ClusterTimeResetHandler.set(tx, envelope)),
+            define("renew-node/1", RenewNode.class, c -> operators(c.node()), NodeCommandHandler::renew),
+            define("renew-device/1", RenewDevice.class, c -> operators(c.device()), NodeCommandHandler::renewDevice),
+            define("rename-node/1", RenameNode.class, c -> operators(c.node()), NodeCommandHandler::rename),
+            define("tag-node/1", TagNode.class, c -> operators(c.node()), NodeCommandHandler::tag),
+            define("set-policy/1", SetPolicy.class, c -> admins("policy"), AccessPolicyHandler::set),
+            define(
+                    "change-dns/1",
+                    ChangeDns.class,
+                    c -> c.domain() == null ? operators("dns") : admins("dns"),
+                    DnsHandler::change),
+            define("set-upstream/1", SetUpstream.class, c -> admins("dns"), DnsHandler::setUpstream),
+            define("use-router/1", UseRouter.class, c -> system(c.node()), SubnetRoutingHandler::activateRouter),
+            define(
+                    "set-gateways/1",
+                    SetGateways.class,
+                    c -> admins("gateways").allowingManagers(),
+                    AgentlessDeviceHandler::setGateways),
+            define(
+                    "add-device/1",
+                    AddDevice.class,
+                    c -> new PermissionRequirement(c.device().id(), null, true, true),
+                    AgentlessDeviceHandler::add),
+            define(
+                    "import-server/1",
+                    InternalCommand.ImportServer.class,
+                    c -> admins("gateways").allowingManagers(),
+                    ServerImportHandler::importServer),
+            define("move-devices/1", MoveDevices.class, c -> system(c.gateway()), AgentlessDeviceHandler::move),
+            define("add-tenant/1", AddTenant.class, c -> admins(c.tag()), TenantIsolationHandler::add),
+            define("bypass-hub/1", BypassHub.class, c -> system(c.node()), SubnetRoutingHandler::bypass),
+            define(
+                    "set-identity-provider/1",
+                    SetIdentityProvider.class,
+                    c -> admins("sign-in"),
+                    OperatorCredentialHandler::setProvider),
+            define(
+                    "set-identity-provider-with-secret/1",
+                    SetIdentityProviderWithSecret.class,
+                    c -> admins("sign-in"),
+                    OperatorCredentialHandler::setProviderWithSecret));
+
+    private static final Map<Class<?>, CommandDefinition<?>> BY_TYPE =
+            DEFINITIONS.stream().collect(Collectors.toMap(CommandDefinition::type, definition -> definition));
+    private static final Map<String, CommandDefinition<?>> BY_TAG =
+            DEFINITIONS.stream().collect(Collectors.toMap(CommandDefinition::tag, definition -> definition));
+
+    static {
+        Stream.of(Command.class, InternalCommand.class)
+                .flatMap(type -> Stream.of(type.getPermittedSubclasses()))
+                .filter(Class::isRecord)
+                .filter(type -> !BY_TYPE.containsKey(type))
+                .findFirst()
+                .ifPresent(type -> {
+                    throw new IllegalStateException(
+                            "command " + type.getSimpleName() + " is not registered in CommandRegistry");
+                });
+    }
+
+    /** Applies a command that passed the permission check. The changes of a rejected command are discarded. */
+    private interface CommandHandler<C> {
+        CommandHandlerResult handle(StateTransaction tx, CommandEnvelope envelope, C command);
+    }
+
+    private interface SimpleCommandHandler<C> {
+        CommandHandlerResult handle(StateTransaction tx, C command);
+    }
+
+    private record CommandDefinition<C extends Command>(
+            String tag, Class<C> type, Function<C, PermissionRequirement> requirement, CommandHandler<C> handler) {
+        PermissionRequirement requirementFor(Command command) {
+            return requirement.apply(type.cast(command));
+        }
+
+        CommandHandlerResult handle(StateTransaction tx, CommandEnvelope envelope) {
+            return handler.handle(tx, envelope, type.cast(envelope.command()));
+        }
+    }
+
+    private CommandRegistry() {}
+
+    private static <C extends Command> CommandDefinition<C> define(
+            String tag, Class<C> type, Function<C, PermissionRequirement> requirement, CommandHandler<C> handler) {
+        return new CommandDefinition<>(tag, type, requirement, handler);
+    }
+
+    private static <C extends Command> CommandDefinition<C> define(
+            String tag,
+            Class<C> type,
+            Function<C, PermissionRequirement> requirement,
+            SimpleCommandHandler<C> handler) {
+        return define(tag, type, requirement, (tx, envelope, command) -> handler.handle(tx, command));
+    }
+
+    private static CommandDefinition<?> definitionOf(Command command) {
+        return Objects.requireNonNull(BY_TYPE.get(command.getClass()));
+    }
+
+    static PermissionRequirement requirement(Command command) {
+        return definitionOf(command).requirementFor(command);
+    }
+
+    static CommandHandlerResult handle(StateTransaction tx, CommandEnvelope envelope) {
+        return definitionOf(envelope.command()).handle(tx, envelope);
+    }
+
+    /** Builds the request for the application's {@link Authorizer}. Null if the command is exempt from that check. */
+    public static Authorizer.@Nullable AuthorizationRequest authorizationRequest(
+            FabricStateView view, Actor actor, Command command) {
+        Object subject = requirement(command).subject();
+        boolean byNode = actor.kind() == Actor.Kind.PEER || actor.kind() == Actor.Kind.MANAGER;
+        if (actor.kind() == Actor.Kind.SYSTEM
+                || (byNode && subject.toString().equals(actor.id()))
+                || (command instanceof JoinNode join && join.role() == NodeRole.MGMT)) {
+            return null;
+        }
+        Set<String> tags = new TreeSet<>();
+        if (subject instanceof NodeId node) {
+            view.node(node).ifPresent(existing -> tags.addAll(existing.tags()));
+        }
+        String token = actor.kind() == Actor.Kind.TOKEN ? actor.id() : subject.toString();
+        if (TokenId.isValid(token)) {
+            view.token(new TokenId(token)).ifPresent(existing -> tags.addAll(existing.tags()));
+        }
+        if (command instanceof CreateToken create) {
+            tags.addAll(create.tags());
+        } else if (command instanceof TagNode tag) {
+            tags.addAll(tag.tags());
+        } else if (command instanceof AddDevice add) {
+            tags.addAll(add.device().tags());
+        } else if (command instanceof AddTenant tenant) {
+            tags.add(tenant.tag());
+        }
+        return new Authorizer.AuthorizationRequest(actor, name(command), subject.toString(), tags);
+    }
+
+    /** Returns the command's stable name in the audit log, such as {@code create-token}. */
+    static String name(Command command) {
+        String tag = definitionOf(command).tag();
+        return tag.substring(0, tag.indexOf('/'));
+    }
+
+    /** Returns the command's stable, versioned tag in the Raft log, such as {@code create-token/1}. */
+    public static String tag(Command command) {
+        return definitionOf(command).tag();
+    }
+
+    /** Returns the command type for a tag, or null if this version does not know the tag. */
+    public static @Nullable Class<? extends Command> type(String tag) {
+        CommandDefinition<?> definition = BY_TAG.get(tag);
+        return definition == null ? null : definition.type();
+    }
+}

@@ -1,0 +1,126 @@
+package io.wgfabric.core.internal.state;
+
+import io.wgfabric.api.AuditEntry;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandOutcome;
+import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.MessageCode;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.internal.state.model.AuditLogHashChain;
+import io.wgfabric.core.internal.state.model.CommandEnvelope;
+import io.wgfabric.core.internal.state.model.FabricState;
+import io.wgfabric.core.internal.state.model.IdempotencyTable;
+import java.time.Instant;
+
+/**
+ * The cluster's replicated state machine. It is a pure, total function from a state and a command envelope to a new
+ * state and an outcome.
+ *
+ * <p>Every command, accepted or rejected, produces a new revision and one audit entry. The exceptions are commands
+ * whose request ID is already stored and commands that find the idempotency table full.
+ *
+ * <p>Rejections, audit details and status causes are stored as {@link Message} codes, so rewording them does not change
+ * the state.
+ */
+public final class FabricStateMachine {
+
+    /** The new state and the outcome after applying one command. */
+    public record ApplyResult(FabricState state, CommandOutcome outcome) {}
+
+    private FabricStateMachine() {}
+
+    /**
+     * Applies a command to a state. The fingerprint, a hash of the actor and command without timestamps, tells a retry
+     * from a different command with the same request ID.
+     */
+    public static ApplyResult apply(FabricState state, CommandEnvelope envelope, Bytes fingerprint) {
+        IdempotencyTable.StoredOutcome stored = state.requests().find(IdempotencyTable.RequestKey.of(envelope));
+        if (stored != null) {
+            return stored.fingerprint().equals(fingerprint)
+                    ? new ApplyResult(state, stored.outcome())
+                    : rejectWithoutRecording(state, Reason.REQUEST_ID_REUSED, MessageCode.REQUEST_ID_REUSED);
+        }
+        Instant time = later(envelope.time(), state.time());
+        Instant uptime = later(envelope.uptime(), state.uptime());
+        if (state.requests().isFull(uptime)) {
+            // A retry must return the original outcome, so reject the command if its outcome cannot be stored.
+            return rejectWithoutRecording(state, Reason.TOO_MANY_REQUESTS, MessageCode.TOO_MANY_REQUESTS);
+        }
+        StateTransaction tx = new StateTransaction(state, state.revision().next(), time, envelope.actor());
+        CommandHandlerResult result = PermissionChecker.check(tx, envelope.actor(), envelope.command());
+        if (!result.isRejected()) {
+            result = CommandRegistry.handle(tx, envelope);
+        }
+        if (!result.isRejected()) {
+            Message error = TenantIsolationChecker.check(state, tx, envelope.command());
+            error = error == null ? AgentlessDeviceHandler.checkGatewayChange(state, tx, envelope.command()) : error;
+            result = error == null ? result : CommandHandlerResult.rejected(result.subject(), Reason.INVALID, error);
+        }
+        Message message = result.message();
+        CommandRejection rejection = result.reason() == null ? null : new CommandRejection(result.reason(), message);
+        if (rejection != null) {
+            // Roll back the handler's partial changes.
+            tx = new StateTransaction(state, tx.revision, time, envelope.actor());
+        }
+        CommandOutcome outcome = rejection == null
+                ? new CommandOutcome.Accepted(tx.revision, tx.events)
+                : new CommandOutcome.Rejected(tx.revision, rejection);
+        boolean routine = isRoutine(envelope.actor(), envelope.command(), rejection != null);
+        AuditLogHashChain updatedChain = (routine ? state.routineAudit() : state.audit())
+                .append(
+                        routine ? ClusterLimits.MAX_ROUTINE_AUDIT_ENTRIES : ClusterLimits.MAX_AUDIT_ENTRIES,
+                        new AuditEntry(
+                                0,
+                                tx.revision,
+                                tx.time,
+                                envelope.actor(),
+                                envelope.request(),
+                                CommandRegistry.name(envelope.command()),
+                                result.subject(),
+                                rejection == null
+                                        ? "accepted"
+                                        : rejection.reason().slug(),
+                                message,
+                                envelope.manager(),
+                                AuditLogHashChain.INITIAL_HASH));
+        IdempotencyTable requests =
+                state.requests().plus(IdempotencyTable.RequestKey.of(envelope), fingerprint, outcome, uptime);
+        return new ApplyResult(
+                tx.toState(
+                        requests,
+                        routine ? state.audit() : updatedChain,
+                        routine ? updatedChain : state.routineAudit()),
+                outcome);
+    }
+
+    /** Returns whether a command belongs in the separate audit log for routine operations. */
+    private static boolean isRoutine(Actor actor, Command command, boolean rejected) {
+        if (command instanceof InternalCommand.BypassHub
+                || command instanceof InternalCommand.MoveDevices
+                || command instanceof InternalCommand.UseRouter) {
+            return true;
+        }
+        boolean byNode = actor.kind() == Actor.Kind.PEER || actor.kind() == Actor.Kind.MANAGER;
+        return command instanceof InternalCommand.UpdateNode
+                || command instanceof InternalCommand.PublishKey
+                || command instanceof InternalCommand.OfferRoutes
+                || command instanceof InternalCommand.SetIpv6
+                || command instanceof InternalCommand.AdvanceRotation
+                || command instanceof InternalCommand.RecordRefusal
+                || (command instanceof Command.RotateNodeKey && byNode)
+                || (actor.kind() == Actor.Kind.PEER && rejected);
+    }
+
+    private static Instant later(Instant a, Instant b) {
+        return a.isAfter(b) ? a : b;
+    }
+
+    private static ApplyResult rejectWithoutRecording(FabricState state, Reason reason, MessageCode code) {
+        CommandRejection rejection = new CommandRejection(reason, code.with());
+        return new ApplyResult(state, new CommandOutcome.Rejected(state.revision(), rejection));
+    }
+}

@@ -1,0 +1,76 @@
+package io.wgfabric.core.internal.state;
+
+import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
+import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
+
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.Event;
+import io.wgfabric.api.common.MessageCode;
+import io.wgfabric.api.node.ManagerEndpoints;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Raises and enforces the cluster's feature level, the version that determines which commands are allowed. It rejects
+ * commands that some manager might be unable to read, and managers that cannot read the log.
+ */
+final class FeatureLevelUpgradeHandler {
+    private FeatureLevelUpgradeHandler() {}
+
+    static @Nullable CommandHandlerResult validate(StateTransaction tx, Object subject, Command command) {
+        Cluster cluster = tx.cluster;
+        int required = command.requiredFeatureLevel();
+        if (cluster == null || required <= cluster.level()) {
+            return null;
+        }
+        List<String> outdatedManagers = managersBelow(tx, required);
+        return rejected(
+                subject,
+                Reason.LEVEL_TOO_LOW,
+                outdatedManagers.isEmpty()
+                        ? MessageCode.LEVEL_NOT_RAISED_YET.with(required, cluster.level())
+                        : MessageCode.LEVEL_NEEDS_UPGRADE.with(
+                                required, cluster.level(), String.join(", ", outdatedManagers)));
+    }
+
+    static @Nullable CommandHandlerResult validate(
+            StateTransaction tx, Object subject, @Nullable ManagerEndpoints services) {
+        Cluster cluster = tx.cluster;
+        if (cluster == null || services == null || services.maxFeatureLevel() >= cluster.level()) {
+            return null;
+        }
+        return rejected(
+                subject,
+                Reason.LEVEL_TOO_LOW,
+                MessageCode.MANAGER_TOO_OLD,
+                cluster.level(),
+                services.maxFeatureLevel());
+    }
+
+    static CommandHandlerResult raise(StateTransaction tx, InternalCommand.RaiseLevel command) {
+        Cluster cluster = tx.cluster;
+        if (cluster == null || command.level() <= cluster.level()) {
+            return rejected("level " + command.level(), Reason.INVALID, MessageCode.LEVEL_ALREADY_REACHED);
+        }
+        List<String> outdatedManagers = managersBelow(tx, command.level());
+        if (!outdatedManagers.isEmpty()) {
+            return rejected(
+                    "level " + command.level(),
+                    Reason.LEVEL_TOO_LOW,
+                    MessageCode.LEVEL_BLOCKED_BY_MANAGERS,
+                    String.join(", ", outdatedManagers));
+        }
+        tx.cluster = cluster.withLevel(command.level());
+        tx.events.add(new Event.LevelRaised(command.level()));
+        return accepted("level " + command.level(), MessageCode.LEVEL_RAISED, cluster.level());
+    }
+
+    private static List<String> managersBelow(StateTransaction tx, int level) {
+        return tx.nodes().values().stream()
+                .filter(node -> node.services() != null && node.services().maxFeatureLevel() < level)
+                .map(node -> node.name().text())
+                .toList();
+    }
+}

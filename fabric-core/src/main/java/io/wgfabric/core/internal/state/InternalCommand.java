@@ -1,0 +1,440 @@
+package io.wgfabric.core.internal.state;
+
+import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.api.node.AgentlessDeviceSpec;
+import io.wgfabric.api.node.GatewaySettings;
+import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.node.KeyRotation;
+import io.wgfabric.api.node.ManagerEndpoints;
+import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.api.security.IdentityProvider;
+import io.wgfabric.api.security.Operator;
+import io.wgfabric.api.security.PresharedKeyState;
+import io.wgfabric.api.security.SigningKeyType;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A command that only the cluster itself submits. The cluster acts on its own behalf or for a node. These commands are
+ * not public API, because they carry keys, IDs or check results that only the creating component can provide.
+ */
+public sealed interface InternalCommand extends Command.Internal {
+    /**
+     * Creates the cluster. This is the first command in every log.
+     *
+     * @param level the initial feature level
+     * @param pools the initial address pools; {@link Command.AddPool} adds more
+     * @param caCertificate the DER-encoded CA certificate
+     * @param secrets the cluster's sealed private keys by name
+     * @param publicKeys the public keys by name, each a DER-encoded X.509 SubjectPublicKeyInfo or certificate
+     */
+    record BootstrapCluster(
+            ClusterId cluster,
+            int level,
+            List<Prefix> pools,
+            Bytes caCertificate,
+            SortedMap<String, Bytes> secrets,
+            SortedMap<String, Bytes> publicKeys,
+            Operator admin)
+            implements InternalCommand {
+        public BootstrapCluster {
+            Objects.requireNonNull(cluster);
+            Objects.requireNonNull(pools);
+            Objects.requireNonNull(caCertificate);
+            Objects.requireNonNull(secrets);
+            Objects.requireNonNull(publicKeys);
+            Objects.requireNonNull(admin);
+        }
+    }
+
+    /**
+     * Creates a join token. The validity period is relative to the state's time, so that a retry through another
+     * manager produces an identical command.
+     *
+     * @param notBefore the start of the validity period; null for now
+     * @param ttl the length of the validity period
+     * @param uses the maximum number of joins; 0 for unlimited
+     * @param approval true if joining nodes need an operator's approval, otherwise null; not allowed for managers
+     * @param grace how long its ephemeral nodes can be offline; null for {@link ClusterLimits#DEFAULT_EPHEMERAL_GRACE}
+     * @param name the name that the joining node gets, whatever name it asks for; null to let the node choose
+     */
+    record CreateToken(
+            TokenId token,
+            NodeRole role,
+            @Nullable Instant notBefore,
+            Duration ttl,
+            int uses,
+            SortedSet<String> tags,
+            @Nullable Address address,
+            boolean ephemeral,
+            @Nullable Boolean approval,
+            @Nullable Duration grace,
+            @Nullable NodeName name)
+            implements InternalCommand {
+        public CreateToken {
+            Objects.requireNonNull(token);
+            Objects.requireNonNull(role);
+            Objects.requireNonNull(ttl);
+            Objects.requireNonNull(tags);
+            // Normalize false to null so that equal commands serialize to equal bytes.
+            approval = Boolean.TRUE.equals(approval) ? approval : null;
+        }
+
+        public CreateToken(
+                TokenId token,
+                NodeRole role,
+                @Nullable Instant notBefore,
+                Duration ttl,
+                int uses,
+                SortedSet<String> tags,
+                @Nullable Address address,
+                boolean ephemeral) {
+            this(token, role, notBefore, ttl, uses, tags, address, ephemeral, null, null, null);
+        }
+    }
+
+    /**
+     * Adds a node to the cluster. It atomically consumes one use of the token, allocates addresses and registers the
+     * keys.
+     *
+     * @param token the join token; null only for a manager that joins while there is no other manager
+     * @param name the node name; null to derive it from the node ID
+     * @param services the manager's service addresses; null for a peer
+     */
+    record JoinNode(
+            @Nullable TokenId token,
+            NodeId node,
+            NodeRole role,
+            @Nullable NodeName name,
+            NodePublicKeys keys,
+            NodeEndpoints endpoints,
+            @Nullable ManagerEndpoints services)
+            implements InternalCommand {
+        public JoinNode {
+            Objects.requireNonNull(node);
+            Objects.requireNonNull(role);
+            keys.requireValidForAgent(role);
+            // The state machine assigns the PSK generation.
+            keys = keys.withGeneration(0);
+            Objects.requireNonNull(endpoints);
+        }
+    }
+
+    /** Updates the endpoints of a node and, for a manager, its service addresses. */
+    record UpdateNode(
+            NodeId node, NodeEndpoints endpoints, @Nullable ManagerEndpoints services) implements InternalCommand {
+        public UpdateNode {
+            Objects.requireNonNull(node);
+            Objects.requireNonNull(endpoints);
+        }
+    }
+
+    /**
+     * Publishes a node's new public key during a key rotation. The key is for the WireGuard interface that is not in
+     * use.
+     */
+    record PublishKey(NodeId node, InterfaceSlot plane, PublicKey key) implements InternalCommand {
+        public PublishKey {
+            Objects.requireNonNull(node);
+            Objects.requireNonNull(plane);
+            Objects.requireNonNull(key);
+        }
+    }
+
+    /**
+     * Advances a node's key rotation to its next phase, or aborts it. A phase ends when all online nodes have completed
+     * it, and a rotation is aborted when its node goes offline. On abort, pairs that had switched return to the main
+     * interface and its keys.
+     *
+     * @param from the phase to end; the command is rejected if the rotation is in another phase
+     */
+    record AdvanceRotation(NodeId node, KeyRotation.Phase from, boolean abort) implements InternalCommand {
+        public AdvanceRotation {
+            Objects.requireNonNull(node);
+            Objects.requireNonNull(from);
+        }
+    }
+
+    /**
+     * Adds an audit entry for rejected API requests. It covers requests that never reached the Raft log.
+     *
+     * @param subject what was requested
+     * @param count the number of rejections since the last entry; they are aggregated so that an attacker cannot flood
+     *     the log
+     */
+    record RecordRefusal(String subject, CommandRejection.Reason reason, int count) implements InternalCommand {
+        public RecordRefusal {
+            Objects.requireNonNull(subject);
+            Objects.requireNonNull(reason);
+        }
+    }
+
+    /**
+     * Raises the feature level (cluster protocol version). Every manager must support the new level. This cannot
+     * be undone.
+     */
+    record RaiseLevel(int level) implements InternalCommand {}
+
+    /**
+     * Recovers a cluster that has lost its quorum by removing all managers but one. This starts a new epoch, and any
+     * messages from the removed managers belong to the old one. Only the system actor submits this command, on the
+     * surviving manager's host.
+     *
+     * @param epoch the current epoch plus one, so that only one of two concurrent recoveries succeeds
+     * @param survivor the manager that remains; in a restore, the manager that joins next
+     */
+    record RecoverCluster(long epoch, NodeId survivor, String reason) implements InternalCommand {
+        public RecoverCluster {
+            Objects.requireNonNull(survivor);
+            Objects.requireNonNull(reason);
+        }
+    }
+
+    /**
+     * Replaces the key that encrypts the cluster's secrets. All secrets are re-encrypted. The new key is distributed to
+     * the active managers.
+     *
+     * @param generation the current generation plus one
+     * @param secrets all secrets of the state by name, sealed with the new key
+     * @param wrapped the new key for each active manager, encrypted with its {@link ManagerEndpoints#key}
+     */
+    record RotateSealingKey(int generation, SortedMap<String, Bytes> secrets, SortedMap<NodeId, Bytes> wrapped)
+            implements InternalCommand {
+        public RotateSealingKey {
+            Objects.requireNonNull(secrets);
+            Objects.requireNonNull(wrapped);
+        }
+    }
+
+    /**
+     * Restores a node's network access after a time-limited block (quarantine). Rejected if {@code until} is in the
+     * future or no longer the expiry time.
+     */
+    record EndQuarantine(NodeId node, Instant until) implements InternalCommand {
+        public EndQuarantine {
+            Objects.requireNonNull(node);
+            Objects.requireNonNull(until);
+        }
+    }
+
+    /**
+     * Starts a signing key rotation by publishing the next key to all managers.
+     *
+     * @param generation the newest generation plus one
+     * @param sealing the generation of the sealing key that encrypts {@code secret}
+     * @param secret the sealed private key
+     * @param publicKey the public key, as in {@link BootstrapCluster#publicKeys}; for a CA, its certificate
+     * @param cross for a CA only: the new CA key, cross-signed by the previous CA
+     * @param signer for a CA only: the certificate that the new CA issued for the netmap signing key
+     * @param signerOf the generation of that netmap signing key; 0 for none
+     */
+    record RotateSigningKey(
+            SigningKeyType key,
+            int generation,
+            int sealing,
+            Bytes secret,
+            Bytes publicKey,
+            @Nullable Bytes cross,
+            @Nullable Bytes signer,
+            int signerOf)
+            implements InternalCommand {
+        public RotateSigningKey {
+            Objects.requireNonNull(key);
+            Objects.requireNonNull(secret);
+            Objects.requireNonNull(publicKey);
+        }
+
+        public RotateSigningKey(SigningKeyType key, int generation, int sealing, Bytes secret, Bytes publicKey) {
+            this(key, generation, sealing, secret, publicKey, null, null, 0);
+        }
+    }
+
+    /** Activates the newest signing key. Submitted once every manager has that key. The old private key is deleted. */
+    record UseSigningKey(SigningKeyType key, int generation) implements InternalCommand {
+        public UseSigningKey {
+            Objects.requireNonNull(key);
+        }
+    }
+
+    /**
+     * Enables or disables WireGuard pre-shared keys (PSKs). Enabling them sets a new cluster secret; see {@link
+     * PresharedKeyState}. Has no effect if they are already in the requested state.
+     *
+     * @param generation to enable, the current generation plus one; to disable, the current generation
+     * @param sealing the generation of the sealing key that encrypts {@code secret}
+     * @param secret the sealed secret; null to disable PSKs
+     */
+    record SetPresharedKeys(
+            int generation, int sealing, @Nullable Bytes secret) implements InternalCommand {}
+
+    /** Records whether IPv6 is enabled on a node's host. The node keeps its IPv6 address either way. */
+    record SetIpv6(NodeId node, boolean enabled) implements InternalCommand {
+        public SetIpv6 {
+            Objects.requireNonNull(node);
+        }
+    }
+
+    /** Sets the subnet routes that a node advertises. A route carries no traffic until it is approved. */
+    record OfferRoutes(NodeId node, List<Prefix> networks) implements InternalCommand {
+        public OfferRoutes {
+            Objects.requireNonNull(node);
+            networks = List.copyOf(networks);
+        }
+    }
+
+    /** Makes a standby router the active router for a subnet. Only the system actor submits this command. */
+    record UseRouter(NodeId node, Prefix network) implements InternalCommand {
+        public UseRouter {
+            Objects.requireNonNull(node);
+            Objects.requireNonNull(network);
+        }
+    }
+
+    /**
+     * Sets the gateways, which are the nodes that agentless WireGuard clients connect to. The pools and devices are
+     * empty, except in imports that predate {@link ImportServer}.
+     *
+     * @param shared the gateway settings; without addresses, the current ones are kept or one is allocated
+     * @param nodes at most {@link ClusterLimits#MAX_GATEWAYS} hubs; empty to stop serving devices
+     * @param sealing the generation of the sealing key that encrypts all secrets in this command
+     * @param secret the sealed private key; null to keep the current one
+     * @param force true to accept a change that may disconnect devices; otherwise null
+     */
+    record SetGateways(
+            GatewaySettings shared,
+            List<NodeId> nodes,
+            int sealing,
+            @Nullable Bytes secret,
+            List<Prefix> pools,
+            List<AgentlessDeviceSpec> devices,
+            @Nullable Boolean force)
+            implements InternalCommand {
+        public SetGateways {
+            Objects.requireNonNull(shared);
+            nodes = List.copyOf(nodes);
+            pools = List.copyOf(pools);
+            devices = List.copyOf(devices);
+        }
+
+        public SetGateways(
+                GatewaySettings shared,
+                List<NodeId> nodes,
+                int sealing,
+                @Nullable Bytes secret,
+                List<Prefix> pools,
+                List<AgentlessDeviceSpec> devices) {
+            this(shared, nodes, sealing, secret, pools, devices, null);
+        }
+    }
+
+    /**
+     * Makes nodes the gateways that replace a WireGuard server, and adds its subnets and clients, all or nothing.
+     *
+     * @param shared the server's public key, endpoint and addresses
+     * @param nodes the gateways, which become hubs; the devices are assigned to the first
+     * @param sealing the generation of the sealing key that encrypts all secrets in this command
+     * @param secret the server's sealed private key
+     * @param pools the subnets to add; unlike other pools, they need not be private
+     * @param routes the routes to approve on every gateway that advertises them
+     * @param devices the clients; a name that is not available gets a numeric suffix
+     */
+    record ImportServer(
+            GatewaySettings shared,
+            List<NodeId> nodes,
+            int sealing,
+            Bytes secret,
+            List<Prefix> pools,
+            List<Prefix> routes,
+            List<AgentlessDeviceSpec> devices)
+            implements InternalCommand {
+        public ImportServer {
+            Objects.requireNonNull(shared);
+            Objects.requireNonNull(secret);
+            nodes = List.copyOf(nodes);
+            pools = List.copyOf(pools);
+            routes = List.copyOf(routes);
+            devices = List.copyOf(devices);
+        }
+    }
+
+    /**
+     * Adds a device, which is a node without an agent.
+     *
+     * @param token the join token, which also determines the tags; null if an operator adds the device
+     * @param sealing the generation of the sealing key that encrypts the device's PSK
+     */
+    record AddDevice(@Nullable TokenId token, AgentlessDeviceSpec device, int sealing) implements InternalCommand {
+        public AddDevice {
+            Objects.requireNonNull(device);
+        }
+    }
+
+    /** Assigns agentless WireGuard clients to a gateway node. It is the gateway of their latest handshake. */
+    record MoveDevices(NodeId gateway, List<NodeId> devices) implements InternalCommand {
+        public MoveDevices {
+            Objects.requireNonNull(gateway);
+            devices = List.copyOf(devices);
+        }
+    }
+
+    /**
+     * Creates an isolated group of nodes (a tenant). The group consists of the nodes with the given tag. The command
+     * atomically switches to the hub topology and adds an ACL rule that lets those nodes reach each other. Idempotent.
+     */
+    record AddTenant(String tag) implements InternalCommand {
+        public AddTenant {
+            Objects.requireNonNull(tag);
+        }
+    }
+
+    /** A command that takes a hub node out of service or puts it back. Other hubs carry the traffic meanwhile. */
+    record BypassHub(NodeId node, boolean bypassed) implements InternalCommand {
+        public BypassHub {
+            Objects.requireNonNull(node);
+        }
+    }
+
+    /**
+     * Sets the identity provider together with a new client secret.
+     *
+     * @param secretId a random number, so that a concurrent rotation of the sealing key notices the replacement
+     * @param sealing the generation of the sealing key that encrypts the secret
+     */
+    record SetIdentityProviderWithSecret(IdentityProvider provider, long secretId, Bytes secret, int sealing)
+            implements InternalCommand {
+        private static final String PREFIX = "oidc-client-";
+
+        public SetIdentityProviderWithSecret {
+            Objects.requireNonNull(provider.clientAuthMethod());
+            Objects.requireNonNull(secret);
+        }
+
+        /** Returns the name under which a client secret is stored. */
+        public static String secretName(long secretId) {
+            return PREFIX + Long.toHexString(secretId);
+        }
+
+        /** Returns the name of the client secret among the cluster's secrets. There is at most one. */
+        public static Optional<String> findSecret(SortedMap<String, Bytes> secrets) {
+            return secrets.tailMap(PREFIX).keySet().stream().findFirst().filter(name -> name.startsWith(PREFIX));
+        }
+    }
+}

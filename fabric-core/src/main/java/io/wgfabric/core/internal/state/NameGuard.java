@@ -1,0 +1,118 @@
+package io.wgfabric.core.internal.state;
+
+import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
+
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.MessageCode;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.DnsRecord;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.node.Node.NameOrigin;
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.policy.PolicySelector;
+import io.wgfabric.api.policy.PolicyVersion;
+import io.wgfabric.api.security.Token;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Ensures that a name that a node chose for itself grants nothing. The invariant is that no retained policy version,
+ * address reservation or DNS record refers to the name of an active node that {@link Node#isSelfNamed named itself}.
+ * Whichever comes second, the node or the reference, is rejected.
+ *
+ * <p>Each {@code validate} method returns a rejection, or null if the command may proceed.
+ */
+final class NameGuard {
+    private NameGuard() {}
+
+    static @Nullable CommandHandlerResult validateNotReserved(Object subject, NodeName name) {
+        return name.isReserved() ? rejected(subject, Reason.INVALID, name.reservedError()) : null;
+    }
+
+    /** Returns who chose the name of a joining node. A node without a token is added by an operator. */
+    static NameOrigin originOf(@Nullable Token token, NodeName name) {
+        // A manager could approve itself, and a node cannot choose its ID.
+        if (token == null || token.name() != null || token.role() == NodeRole.MGMT || NodeId.isValid(name.text())) {
+            return NameOrigin.OPERATOR;
+        }
+        return NameOrigin.NODE;
+    }
+
+    /** Checks that a new node may take a name. A node that will await approval may ask for any name. */
+    static @Nullable CommandHandlerResult validateClaim(
+            StateTransaction tx, NodeId node, NodeName name, NameOrigin origin, @Nullable Token token) {
+        if (origin != NameOrigin.NODE
+                || (token != null && token.needsApproval())
+                || !(isReferenced(tx, name) || hasUsableToken(tx, name))) {
+            return null;
+        }
+        Message advice = token == null
+                ? MessageCode.HINT_IMPORT_UNDER_OTHER_NAME.with()
+                : MessageCode.HINT_ASK_FOR_NAMED_TOKEN.with(token.role().text(), name);
+        return rejected(node, Reason.NOT_ALLOWED, MessageCode.NAME_PROTECTED, name, advice);
+    }
+
+    /** Checks that a command may add references to these names. */
+    static @Nullable CommandHandlerResult validateReferences(
+            StateTransaction tx, Object subject, Stream<NodeName> names) {
+        List<NodeName> unapproved = names.distinct()
+                .filter(name -> holderOf(tx, name)
+                        .filter(node -> node.isSelfNamed() && !node.isPending())
+                        // A node that was quarantined while pending must not block changes to the policy.
+                        .filter(node -> node.isActive() || !isReferenced(tx, name))
+                        .isPresent())
+                .toList();
+        return unapproved.isEmpty()
+                ? null
+                : rejected(subject, Reason.NODE_WRONG_STATE, NodeName.unapprovedError(unapproved));
+    }
+
+    static boolean isReferenced(StateTransaction tx, NodeName name) {
+        PolicySelector selector = new PolicySelector(PolicySelector.Kind.NODE, name.text());
+        return tx.addresses.reservedFor(name, true) != null
+                || tx.addresses.reservedFor(name, false) != null
+                || records(tx)
+                        .filter(record -> record.target().endsWith(name.text()))
+                        .anyMatch(record -> record.host().equals(Optional.of(name)))
+                || selectors(tx).anyMatch(selector::equals);
+    }
+
+    /** Returns whether a DNS record or a policy distinguishes this address from the rest of its pool. */
+    static boolean isReferenced(StateTransaction tx, Address address) {
+        List<Prefix> pools = tx.requireCluster().pools();
+        return records(tx).anyMatch(record -> Objects.equals(record.address(), address))
+                || selectors(tx)
+                        .filter(selector -> selector.kind() == PolicySelector.Kind.NETWORK)
+                        .map(PolicySelector::prefix)
+                        .anyMatch(prefix ->
+                                prefix.contains(address) && pools.stream().noneMatch(prefix::contains));
+    }
+
+    private static Stream<DnsRecord> records(StateTransaction tx) {
+        return tx.requireCluster().dns().records().stream();
+    }
+
+    private static Stream<PolicySelector> selectors(StateTransaction tx) {
+        return tx.requireCluster().policyVersions().stream()
+                .map(PolicyVersion::policy)
+                .filter(Objects::nonNull)
+                .flatMap(AccessPolicy::grantingSelectors);
+    }
+
+    private static boolean hasUsableToken(StateTransaction tx, NodeName name) {
+        return tx.tokens.values().stream()
+                .anyMatch(token -> name.equals(token.name()) && TokenHandler.isUsable(token, tx.time));
+    }
+
+    private static Optional<Node> holderOf(StateTransaction tx, NodeName name) {
+        return Optional.ofNullable(tx.ownerOf(name)).map(tx.nodes()::get);
+    }
+}

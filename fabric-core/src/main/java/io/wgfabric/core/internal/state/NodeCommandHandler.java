@@ -1,0 +1,247 @@
+package io.wgfabric.core.internal.state;
+
+import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
+import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
+
+import io.wgfabric.api.Command.ApproveNode;
+import io.wgfabric.api.Command.RemoveNode;
+import io.wgfabric.api.Command.RenameNode;
+import io.wgfabric.api.Command.RenewDevice;
+import io.wgfabric.api.Command.RenewNode;
+import io.wgfabric.api.Command.TagNode;
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.MessageCode;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.node.GatewaySettings;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.core.internal.state.InternalCommand.UpdateNode;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** Handles the commands that change an existing node. They approve, update, remove, renew, rename or tag it. */
+final class NodeCommandHandler {
+    private NodeCommandHandler() {}
+
+    static CommandHandlerResult nodeNotFound(NodeId node) {
+        return rejected(node, Reason.NODE_UNKNOWN, MessageCode.NODE_NOT_FOUND, node);
+    }
+
+    /** Approves a pending node, or the name that a node chose for itself. */
+    static CommandHandlerResult approve(StateTransaction tx, ApproveNode command) {
+        Node node = tx.nodes().get(command.node());
+        if (node == null) {
+            return nodeNotFound(command.node());
+        }
+        if (!node.isPending() && !(node.isActive() && node.isSelfNamed())) {
+            MessageCode code =
+                    node.isQuarantined() ? MessageCode.APPROVAL_OF_QUARANTINED_NODE : MessageCode.NODE_NOT_PENDING;
+            return rejected(node.id(), Reason.NODE_WRONG_STATE, code, node.name());
+        }
+        Node approved = node.withNameOrigin(Node.NameOrigin.OPERATOR);
+        tx.updateNode(
+                node.isPending()
+                        ? approved.withState(Node.State.ACTIVE, tx.time, MessageCode.APPROVED.with(), null, tx.actor)
+                        : approved);
+        return accepted(node.id(), MessageCode.NODE_NAME, node.name());
+    }
+
+    static CommandHandlerResult update(StateTransaction tx, UpdateNode command) {
+        Node node = tx.nodes().get(command.node());
+        if (node == null) {
+            return nodeNotFound(command.node());
+        }
+        if (node.isManager() != (command.services() != null)) {
+            return rejected(node.id(), Reason.INVALID, MessageCode.NODE_SERVICES_INVALID);
+        }
+        CommandHandlerResult levelRejection = FeatureLevelUpgradeHandler.validate(tx, node.id(), command.services());
+        if (levelRejection != null) {
+            return levelRejection;
+        }
+        GatewaySettings gateways = tx.requireCluster().gateways();
+        if (gateways != null
+                && node.id().equals(node.routing().gateway())
+                && usesPort(command.endpoints(), gateways.port())) {
+            return rejected(
+                    node.id(), Reason.INVALID, MessageCode.NODE_PORT_USED_BY_DEVICES, node.name(), gateways.port());
+        }
+        tx.updateNode(node.withEndpoints(command.endpoints(), command.services()));
+        return accepted(
+                node.id(), MessageCode.ENDPOINTS_UPDATED, command.endpoints().addresses());
+    }
+
+    private static boolean usesPort(NodeEndpoints endpoints, int port) {
+        return endpoints.mainPort() == port || endpoints.sparePort() == port;
+    }
+
+    static CommandHandlerResult setIpv6(StateTransaction tx, InternalCommand.SetIpv6 command) {
+        Node node = tx.nodes().get(command.node());
+        if (node == null) {
+            return nodeNotFound(command.node());
+        }
+        Node updated = node.withIpv6Disabled(!command.enabled());
+        if (updated.usableAddresses().isEmpty()) {
+            return rejected(node.id(), Reason.INVALID, MessageCode.NODE_NEEDS_IPV6, node.name());
+        }
+        tx.updateNode(updated);
+        return accepted(node.id(), MessageCode.USABLE_ADDRESSES_CHANGED, updated.usableAddresses());
+    }
+
+    static CommandHandlerResult remove(StateTransaction tx, RemoveNode command) {
+        Node node = tx.nodes().get(command.node());
+        if (node == null) {
+            return nodeNotFound(command.node());
+        }
+        if (command.reason().length() > ClusterLimits.MAX_REASON_LENGTH) {
+            return reasonTooLong(node.id());
+        }
+        if (isLastActiveManager(tx, node)) {
+            return lastManagerRejection(node.id(), MessageCode.LAST_MANAGER_REMOVAL);
+        }
+        tx.removeNode(node, Message.text(command.reason()));
+        SubnetRoutingHandler.failOverRoutes(tx, node);
+        PresharedKeyHandler.deleteUnusedSecrets(tx);
+        if (node.rotation() != null) {
+            KeyRotationHandler.resumeWaiting(tx);
+        }
+        return accepted(node.id(), MessageCode.NODE_REMOVED, node.name(), command.reason());
+    }
+
+    /** Handles an operator's approval to renew a node's expired certificate. Resets the node's status timestamp. */
+    static CommandHandlerResult renew(StateTransaction tx, RenewNode command) {
+        Node node = tx.nodes().get(command.node());
+        if (node == null) {
+            return nodeNotFound(command.node());
+        }
+        if (node.isManager()) {
+            return rejected(node.id(), Reason.INVALID, MessageCode.RENEWAL_OF_MANAGER, node.name());
+        }
+        if (!node.isActive()) {
+            MessageCode code =
+                    node.isPending() ? MessageCode.RENEWAL_OF_PENDING_NODE : MessageCode.RENEWAL_OF_QUARANTINED_NODE;
+            return rejected(node.id(), Reason.NODE_WRONG_STATE, code, node.name());
+        }
+        tx.updateNode(node.withState(Node.State.ACTIVE, tx.time, MessageCode.RENEWED.with(), null, tx.actor));
+        return accepted(node.id(), MessageCode.NODE_NAME, node.name());
+    }
+
+    static CommandHandlerResult renewDevice(StateTransaction tx, RenewDevice command) {
+        Node device = tx.nodes().get(command.device());
+        if (device == null) {
+            return nodeNotFound(command.device());
+        }
+        if (!device.isDevice()) {
+            return rejected(device.id(), Reason.INVALID, MessageCode.NODE_NOT_DEVICE, device.name());
+        }
+        Instant previous = device.expires();
+        if (previous != null && !previous.isAfter(tx.time)) {
+            // The leader may already have submitted the removal.
+            return rejected(device.id(), Reason.NODE_WRONG_STATE, MessageCode.DEVICE_EXPIRED, device.name());
+        }
+        Message error = AgentlessDeviceHandler.validateTtl(command.ttl());
+        if (error != null) {
+            return rejected(device.id(), Reason.INVALID, error);
+        }
+        Instant expires = command.ttl() == null ? null : tx.time.plus(command.ttl());
+        tx.updateNode(device.withExpiry(expires));
+        return accepted(
+                device.id(), MessageCode.DEVICE_RENEWED, device.name(), expires == null ? MessageCode.NEVER : expires);
+    }
+
+    static CommandHandlerResult rename(StateTransaction tx, RenameNode command) {
+        Node node = tx.nodes().get(command.node());
+        if (node == null) {
+            return nodeNotFound(command.node());
+        }
+        NodeName oldName = node.name();
+        NodeName name = command.name();
+        if (name.equals(oldName)) {
+            return accepted(node.id(), MessageCode.NODE_NAME_UNCHANGED, name);
+        }
+        CommandHandlerResult rejection = validateName(tx, node.id(), name);
+        if (rejection != null) {
+            return rejection;
+        }
+        for (boolean v4 : new boolean[] {true, false}) {
+            Address reservedAddress = tx.addresses.reservedFor(name, v4);
+            if (reservedAddress != null) {
+                return rejected(
+                        node.id(),
+                        Reason.ADDRESS_TAKEN,
+                        MessageCode.RENAME_BLOCKED_BY_RESERVATION,
+                        reservedAddress,
+                        name,
+                        reservedAddress);
+            }
+        }
+        for (boolean v4 : new boolean[] {true, false}) {
+            Address ownAddress = tx.addresses.reservedFor(oldName, v4);
+            if (ownAddress != null) {
+                if (node.isSelfNamed()) {
+                    // The reservation may be meant for another node, so this one must not take it along.
+                    return rejected(node.id(), Reason.NODE_WRONG_STATE, NodeName.unapprovedError(List.of(oldName)));
+                }
+                tx.addresses = tx.addresses.unreserve(ownAddress).reserve(ownAddress, name, tx.time);
+            }
+        }
+        tx.updateNode(node.withName(name).withNameOrigin(Node.NameOrigin.OPERATOR));
+        return accepted(node.id(), MessageCode.NODE_RENAMED, oldName, name);
+    }
+
+    static @Nullable CommandHandlerResult validateName(StateTransaction tx, NodeId node, NodeName name) {
+        if (NodeId.isValid(name.text()) && !name.text().equals(node.text())) {
+            return rejected(node, Reason.INVALID, MessageCode.NAME_LOOKS_LIKE_ID, name);
+        }
+        CommandHandlerResult reserved =
+                name.text().equals(node.text()) ? null : NameGuard.validateNotReserved(node, name);
+        if (reserved != null) {
+            return reserved;
+        }
+        if (name.equals(GatewaySettings.RESERVED_NAME)) {
+            return rejected(node, Reason.NAME_TAKEN, MessageCode.NAME_RESERVED_FOR_GATEWAYS, name);
+        }
+        if (DnsHandler.hasRecord(tx, name)) {
+            return rejected(node, Reason.NAME_TAKEN, MessageCode.NAME_USED_BY_DNS_RECORD, name, name);
+        }
+        NodeId owner = tx.ownerOf(name);
+        if (owner == null || owner.equals(node)) {
+            return null;
+        }
+        return rejected(node, Reason.NAME_TAKEN, MessageCode.NAME_USED_BY_NODE, name, owner);
+    }
+
+    static CommandHandlerResult tag(StateTransaction tx, TagNode command) {
+        Node node = tx.nodes().get(command.node());
+        if (node == null) {
+            return nodeNotFound(command.node());
+        }
+        Message error = TokenHandler.validate(command.tags());
+        if (error != null) {
+            return rejected(node.id(), Reason.INVALID, error);
+        }
+        tx.updateNode(node.withTags(Collections.unmodifiableSortedSet(new TreeSet<>(command.tags()))));
+        return accepted(node.id(), MessageCode.TAGS_CHANGED, node.tags(), command.tags());
+    }
+
+    static boolean isLastActiveManager(StateTransaction tx, Node node) {
+        Predicate<Node> activeManager = candidate -> candidate.isManager() && candidate.isActive();
+        return activeManager.test(node)
+                && tx.nodes().values().stream().filter(activeManager).count() == 1;
+    }
+
+    static CommandHandlerResult lastManagerRejection(NodeId node, MessageCode code) {
+        return rejected(node, Reason.LAST_MANAGER, code);
+    }
+
+    static CommandHandlerResult reasonTooLong(NodeId node) {
+        return rejected(node, Reason.INVALID, MessageCode.REASON_TOO_LONG, ClusterLimits.MAX_REASON_LENGTH);
+    }
+}

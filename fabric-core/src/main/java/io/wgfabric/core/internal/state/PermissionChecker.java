@@ -1,0 +1,156 @@
+package io.wgfabric.core.internal.state;
+
+import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
+import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
+
+import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.Event;
+import io.wgfabric.api.common.MessageCode;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.OperatorId;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.Operator;
+import io.wgfabric.api.security.Operator.AccessLevel;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks whether a caller, such as an operator or a node, is permitted to submit a command. The check runs inside the
+ * state machine, so an in-flight command from a node or operator that has just been removed is also rejected.
+ *
+ * <p>A node can change only itself, and a token holder can only join. Operators and managers can change everything
+ * except keys, pools and operators, which require an admin. Internal steps, such as bootstrap and advancing a rotation,
+ * are reserved for the system actor and the embedding application; recovery is reserved for the system actor.
+ *
+ * <p>Commands cannot escalate privileges: a manager holds the cluster's keys, so admitting one requires an admin or
+ * another manager. A manager can create an admin, in case the only admin credential was lost with a failed disk.
+ */
+final class PermissionChecker {
+
+    /**
+     * Describes which callers may submit a command. Also names the command's target.
+     *
+     * @param access the minimum access level of an operator; managers have {@link AccessLevel#OPERATOR}
+     * @param managers whether managers are allowed regardless of {@code access}
+     */
+    record PermissionRequirement(
+            Object subject,
+            @Nullable NodeId self,
+            boolean operators,
+            boolean tokens,
+            AccessLevel access,
+            boolean managers,
+            boolean systemOnly) {
+        PermissionRequirement(Object subject, @Nullable NodeId self, boolean operators, boolean tokens) {
+            this(subject, self, operators, tokens, AccessLevel.OPERATOR, operators, false);
+        }
+
+        static PermissionRequirement system(Object subject) {
+            return new PermissionRequirement(subject, null, false, false);
+        }
+
+        static PermissionRequirement operators(Object subject) {
+            return new PermissionRequirement(subject, null, true, false);
+        }
+
+        static PermissionRequirement admins(Object subject) {
+            return new PermissionRequirement(subject, null, true, false, AccessLevel.ADMIN, false, false);
+        }
+
+        static PermissionRequirement operatorsOrSelf(NodeId node) {
+            return new PermissionRequirement(node, node, true, false);
+        }
+
+        static PermissionRequirement self(NodeId node) {
+            return new PermissionRequirement(node, node, false, false);
+        }
+
+        PermissionRequirement allowingManagers() {
+            return new PermissionRequirement(subject, self, operators, tokens, access, true, systemOnly);
+        }
+
+        PermissionRequirement requiringAdmin() {
+            return new PermissionRequirement(subject, self, operators, tokens, AccessLevel.ADMIN, managers, systemOnly);
+        }
+    }
+
+    private PermissionChecker() {}
+
+    static CommandHandlerResult check(StateTransaction tx, Actor actor, Command command) {
+        PermissionRequirement baseRequirement = CommandRegistry.requirement(command);
+        PermissionRequirement requirement =
+                admitsManager(tx, command) ? baseRequirement.requiringAdmin() : baseRequirement;
+        boolean bootstrap = command instanceof InternalCommand.BootstrapCluster;
+        if (tx.cluster == null && !bootstrap) {
+            return rejected(requirement.subject(), Reason.NOT_BOOTSTRAPPED, MessageCode.CLUSTER_MISSING);
+        }
+        if (isAllowed(tx, actor, requirement)) {
+            CommandHandlerResult levelRejection =
+                    FeatureLevelUpgradeHandler.validate(tx, requirement.subject(), command);
+            return levelRejection == null ? accepted(requirement.subject(), MessageCode.EMPTY) : levelRejection;
+        }
+        MessageCode code = admitsManager(tx, command) ? MessageCode.MANAGER_NEEDS_ADMIN : MessageCode.PERMISSION_DENIED;
+        return rejected(requirement.subject(), Reason.NOT_ALLOWED, code);
+    }
+
+    /** Returns whether the actor of the current command has the rights of an admin. */
+    static boolean isAdmin(StateTransaction tx) {
+        return isAllowed(tx, tx.actor, PermissionRequirement.admins(""));
+    }
+
+    static CommandHandlerResult recordRejection(StateTransaction tx, InternalCommand.RecordRefusal command) {
+        tx.events.add(new Event.RefusalRecorded());
+        String reason = command.reason().slug();
+        return accepted(command.subject(), MessageCode.REQUESTS_REJECTED, command.count(), reason);
+    }
+
+    private static boolean admitsManager(StateTransaction tx, Command command) {
+        if (command instanceof InternalCommand.CreateToken create) {
+            return create.role() == NodeRole.MGMT;
+        }
+        NodeId admittedId = command instanceof Command.ApproveNode approve
+                ? approve.node()
+                : command instanceof Command.ReleaseNode release ? release.node() : null;
+        Node node = admittedId == null ? null : tx.nodes().get(admittedId);
+        return node != null && node.isManager();
+    }
+
+    private static boolean isAllowed(StateTransaction tx, Actor actor, PermissionRequirement requirement) {
+        return switch (actor.kind()) {
+            case SYSTEM -> true;
+            case APPLICATION -> !requirement.systemOnly();
+            case OPERATOR -> requirement.operators() && isOperator(tx, actor.id(), requirement.access());
+            case PERSON -> requirement.operators() && isUser(tx, actor.user(), requirement.access());
+            case MANAGER -> isSelf(actor, requirement) || (requirement.managers() && isActiveManager(tx, actor.id()));
+            case PEER -> isSelf(actor, requirement);
+            case TOKEN -> requirement.tokens();
+        };
+    }
+
+    private static boolean isSelf(Actor actor, PermissionRequirement requirement) {
+        return requirement.self() != null && requirement.self().text().equals(actor.id());
+    }
+
+    private static boolean isOperator(StateTransaction tx, String id, AccessLevel minAccess) {
+        Operator operator = OperatorId.isValid(id) ? tx.operators.get(new OperatorId(id)) : null;
+        return operator != null && operator.access().compareTo(minAccess) >= 0;
+    }
+
+    /**
+     * Returns whether a signed-in user has the required access level. Users are not stored in the state, so this trusts
+     * the manager that verified the provider's token.
+     */
+    private static boolean isUser(StateTransaction tx, Actor.@Nullable User user, AccessLevel minAccess) {
+        return tx.cluster != null
+                && tx.cluster.provider() != null
+                && user != null
+                && user.access().compareTo(minAccess) >= 0;
+    }
+
+    private static boolean isActiveManager(StateTransaction tx, String id) {
+        Node node = NodeId.isValid(id) ? tx.nodes().get(new NodeId(id)) : null;
+        return node != null && node.isManager() && node.isActive();
+    }
+}

@@ -1,0 +1,159 @@
+package io.wgfabric.core.internal.state;
+
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.Event;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.OperatorId;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.node.RemovedNode;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.Operator;
+import io.wgfabric.api.security.SealingKeyState;
+import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.api.security.SigningKeyVersions;
+import io.wgfabric.api.security.Token;
+import io.wgfabric.core.internal.state.model.AddressAllocator;
+import io.wgfabric.core.internal.state.model.AuditLogHashChain;
+import io.wgfabric.core.internal.state.model.FabricState;
+import io.wgfabric.core.internal.state.model.IdempotencyTable;
+import io.wgfabric.core.internal.state.model.NodeTable;
+import io.wgfabric.core.internal.state.model.TombstoneTable;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.pcollections.TreePMap;
+import org.pcollections.TreePSet;
+
+/**
+ * A mutable working copy of the state to which one command is applied. It keeps the indexes consistent. Confined to a
+ * single call of {@link FabricStateMachine#apply}.
+ */
+final class StateTransaction {
+    final Revision revision;
+    final Actor actor;
+    final List<Event> events = new ArrayList<>();
+
+    Instant time;
+
+    @Nullable Cluster cluster;
+
+    TreePMap<String, Bytes> secrets;
+    TreePMap<String, Bytes> publicKeys;
+    SealingKeyState sealing;
+    TreePMap<SigningKeyType, SigningKeyVersions> signing;
+    TreePMap<OperatorId, Operator> operators;
+    NodeTable nodeTable;
+    TreePMap<TokenId, Token> tokens;
+    AddressAllocator addresses;
+    private TreePMap<NodeId, Revision> removedManagers;
+    TombstoneTable removedNodes;
+
+    StateTransaction(FabricState state, Revision revision, Instant time, Actor actor) {
+        this.revision = revision;
+        this.time = time;
+        this.actor = actor;
+        cluster = state.cluster();
+        secrets = state.keyring().secrets();
+        publicKeys = state.keyring().publicKeys();
+        sealing = state.keyring().sealing();
+        signing = state.keyring().signing();
+        operators = state.operators();
+        nodeTable = state.nodeTable();
+        tokens = state.tokens();
+        addresses = state.addresses();
+        removedManagers = state.removed().managers();
+        removedNodes = state.removed().nodes();
+    }
+
+    FabricState toState(IdempotencyTable requests, AuditLogHashChain audit, AuditLogHashChain routineAudit) {
+        return new FabricState(
+                revision,
+                time,
+                cluster,
+                new FabricState.Keyring(secrets, publicKeys, sealing, signing),
+                operators,
+                nodeTable,
+                new FabricState.RemovalHistory(removedManagers, removedNodes),
+                tokens,
+                addresses,
+                requests,
+                audit,
+                routineAudit);
+    }
+
+    /** Returns the cluster-wide settings. Only the bootstrap command passes the permission check before they exist. */
+    Cluster requireCluster() {
+        if (cluster == null) {
+            throw new IllegalStateException("cluster is not bootstrapped");
+        }
+        return cluster;
+    }
+
+    TreePMap<NodeId, Node> nodes() {
+        return nodeTable.byId();
+    }
+
+    @Nullable NodeId ownerOf(PublicKey key) {
+        return nodeTable.keys().get(key);
+    }
+
+    @Nullable NodeId ownerOf(NodeName name) {
+        return nodeTable.names().get(name);
+    }
+
+    void addNode(Node node) {
+        nodeTable = nodeTable.plus(node);
+        removedManagers = removedManagers.minus(node.id());
+        removedNodes = removedNodes.without(node.id());
+
+        events.add(new Event.NodeJoined(node.id()));
+    }
+
+    void updateNode(Node node) {
+        if (!nodes().containsKey(node.id())) {
+            throw new IllegalStateException("cannot update a node that is not a cluster member");
+        }
+        nodeTable = nodeTable.plus(node);
+        events.add(new Event.NodeChanged(node.id()));
+    }
+
+    void removeNode(Node node, Message cause) {
+        nodeTable = nodeTable.minus(node);
+        secrets = secrets.minus(AgentlessDeviceHandler.pskSecretName(node.id()));
+        for (Address address : node.addresses()) {
+            addresses = addresses.release(address, time.plus(ClusterLimits.ADDRESS_COOL_DOWN));
+        }
+        Token token = node.token() == null ? null : tokens.get(node.token());
+        if (token != null) {
+            tokens = tokens.plus(token.id(), token.withNodes(joinedNodes(token).minus(node.id())));
+        }
+        if (node.isManager()) {
+            recordRemovedManager(node.id());
+        }
+        removedNodes = removedNodes.plus(new RemovedNode(node, time, cause, actor));
+        events.add(new Event.NodeLeft(node.id()));
+    }
+
+    static TreePSet<NodeId> joinedNodes(Token token) {
+        return token.nodes() instanceof TreePSet<NodeId> persistent ? persistent : TreePSet.from(token.nodes());
+    }
+
+    private void recordRemovedManager(NodeId manager) {
+        removedManagers = removedManagers.plus(manager, revision);
+        if (removedManagers.size() > ClusterLimits.MAX_REMOVED_MANAGERS) {
+            var oldest = Collections.min(removedManagers.entrySet(), Map.Entry.comparingByValue());
+            removedManagers = removedManagers.minus(oldest.getKey());
+        }
+    }
+}

@@ -1,0 +1,185 @@
+package io.wgfabric.core.internal.state;
+
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.MessageCode;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.policy.AccessRule;
+import io.wgfabric.api.policy.PolicySelector;
+import io.wgfabric.api.security.Token;
+import io.wgfabric.core.internal.state.model.FabricState;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Rejects a command that has the effect of merging tenants, by comparing the states before and after it. A connection
+ * that already exists, such as one that an admin has confirmed, does not block later commands.
+ *
+ * <p>The result is part of the replicated state, so this class does not share the agents' selector matching, which may
+ * change without a feature level.
+ */
+final class TenantIsolationChecker {
+
+    /** The commands that are checked whatever their arguments. */
+    private static final Set<Class<?>> CHECKED_COMMANDS = Set.of(
+            Command.TagNode.class,
+            Command.RenameNode.class,
+            Command.ApproveNode.class,
+            Command.ApproveRoutes.class,
+            Command.SetHub.class,
+            InternalCommand.AddTenant.class,
+            InternalCommand.AddDevice.class);
+
+    private final List<AccessRule> rules;
+    private final List<Prefix> pools;
+    private final NavigableSet<String> tenants = new TreeSet<>();
+
+    /** The tenants that have a node or a usable token. */
+    private final NavigableSet<String> populated = new TreeSet<>();
+
+    /** The nodes and tokens that see several tenants, because they belong to several or are a hub. */
+    private final NavigableSet<String> sharedMembers = new TreeSet<>();
+
+    private final SortedMap<String, NavigableSet<String>> tenantsBySelector = new TreeMap<>();
+    private final List<Map.Entry<Prefix, String>> tenantNetworks = new ArrayList<>();
+
+    private TenantIsolationChecker(Cluster cluster, Collection<Node> nodes, Collection<Token> tokens, Instant now) {
+        rules = cluster.accessPolicy().map(AccessPolicy::expandedRules).orElse(List.of());
+        pools = cluster.pools();
+        cluster.accessPolicy().stream()
+                .flatMap(policy -> policy.rules().stream())
+                .flatMap(rule -> rule.from().stream())
+                .filter(TenantIsolationHandler::isTenant)
+                .forEach(selector -> tenants.add(selector.value()));
+        if (tenants.isEmpty()) {
+            return;
+        }
+        tenants.forEach(
+                tenant -> List.of("*", "role:peer", "tag:" + tenant).forEach(selector -> addMatch(selector, tenant)));
+        for (Node node : nodes) {
+            for (String tenant : addMember("node " + node.id(), node.role(), node.tags(), node.isHub())) {
+                if (!node.isPending()) {
+                    addMatch("node:" + node.name(), tenant);
+                }
+                Stream.concat(node.addresses().stream().map(Address::toPrefix), node.routing().approved().stream())
+                        .filter(network -> network.length() > 0)
+                        .forEach(network -> tenantNetworks.add(Map.entry(network, tenant)));
+            }
+        }
+        for (Token token : tokens) {
+            if (TokenHandler.isUsable(token, now)) {
+                for (String tenant : addMember("token " + token.id(), token.role(), token.tags(), false)) {
+                    if (token.name() != null) {
+                        addMatch("node:" + token.name(), tenant);
+                    }
+                    if (token.address() != null) {
+                        tenantNetworks.add(Map.entry(token.address().toPrefix(), tenant));
+                    }
+                }
+            }
+        }
+    }
+
+    /** Returns why the command that has turned {@code state} into {@code tx} must be rejected, or null. */
+    static @Nullable Message check(FabricState state, StateTransaction tx, Command command) {
+        if (state.cluster() == null || !needsCheck(command)) {
+            return null;
+        }
+        var before = new TenantIsolationChecker(
+                state.cluster(), state.nodes().values(), state.tokens().values(), tx.time);
+        var after = new TenantIsolationChecker(tx.requireCluster(), tx.nodes().values(), tx.tokens.values(), tx.time);
+        for (String tenant : before.populated) {
+            if (!after.tenants.contains(tenant)) {
+                return MessageCode.TENANT_RULE_REMOVED.with(tenant, MessageCode.HINT_CONFIRM_MERGE);
+            }
+        }
+        for (String member : after.sharedMembers) {
+            if (!before.sharedMembers.contains(member)) {
+                return MessageCode.MEMBER_CONNECTS_TENANTS.with(member);
+            }
+        }
+        for (AccessRule rule : after.rules) {
+            if (after.connectsTenants(rule) && !(before.rules.contains(rule) && before.connectsTenants(rule))) {
+                return MessageCode.RULE_CONNECTS_TENANTS.with(
+                        after.rules.indexOf(rule) + 1,
+                        command instanceof Command.SetPolicy
+                                ? MessageCode.HINT_CONFIRM_MERGE
+                                : MessageCode.HINT_RESTRICT_RULE);
+            }
+        }
+        return null;
+    }
+
+    private static boolean needsCheck(Command command) {
+        if (command instanceof InternalCommand.CreateToken token) {
+            // The check scans all nodes, so skip the common token that grants nothing besides the tenant's tag.
+            return token.tags().size() > 1
+                    || token.role() != NodeRole.PEER
+                    || token.address() != null
+                    || token.name() != null;
+        }
+        return command instanceof Command.SetPolicy set
+                ? set.mergeTenants() == null
+                : CHECKED_COMMANDS.contains(command.getClass());
+    }
+
+    /** Records which tag and role selectors match a node or token, and returns its tenants. */
+    private List<String> addMember(String member, NodeRole role, Set<String> tags, boolean hub) {
+        List<String> own = tags.stream().filter(tenants::contains).toList();
+        if (own.size() > (hub ? 0 : 1)) {
+            sharedMembers.add(member);
+        }
+        for (String tenant : own) {
+            populated.add(tenant);
+            addMatch("role:" + (role == NodeRole.MGMT ? "manager" : role.text()), tenant);
+            tags.forEach(tag -> addMatch("tag:" + tag, tenant));
+        }
+        return own;
+    }
+
+    private void addMatch(String selector, String tenant) {
+        tenantsBySelector.computeIfAbsent(selector, key -> new TreeSet<>()).add(tenant);
+    }
+
+    private boolean connectsTenants(AccessRule rule) {
+        List<String> from = firstTwoTenants(rule.from());
+        return firstTwoTenants(rule.to()).stream().anyMatch(to -> from.stream().anyMatch(source -> !source.equals(to)));
+    }
+
+    private List<String> firstTwoTenants(List<PolicySelector> selectors) {
+        return selectors.stream()
+                .flatMap(this::matchingTenants)
+                .distinct()
+                .limit(2)
+                .toList();
+    }
+
+    private Stream<String> matchingTenants(PolicySelector selector) {
+        if (selector.kind() != PolicySelector.Kind.NETWORK) {
+            return tenantsBySelector.getOrDefault(selector.toString(), Collections.emptyNavigableSet()).stream();
+        }
+        Prefix range = selector.prefix();
+        // A node of any tenant can later be allocated an address in a range of a pool.
+        return range.length() < range.address().bits() && pools.stream().anyMatch(range::overlaps)
+                ? tenants.stream()
+                : tenantNetworks.stream()
+                        .filter(entry -> entry.getKey().overlaps(range))
+                        .map(Map.Entry::getValue);
+    }
+}

@@ -1,0 +1,75 @@
+package io.wgfabric.core.internal.state;
+
+import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
+import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
+
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.Event;
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.MessageCode;
+import io.wgfabric.api.node.MeshSettings;
+import io.wgfabric.api.node.Topology;
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.policy.AccessRule;
+import io.wgfabric.api.policy.PolicySelector;
+import io.wgfabric.protocol.internal.access.ClusterServices;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+
+/** Handles the creation of tenants. A tenant has no state of its own: it consists of a tag and an ACL rule. */
+public final class TenantIsolationHandler {
+
+    private TenantIsolationHandler() {}
+
+    /** Returns whether a tenant with this tag exists. A tenant is an isolated group of nodes. */
+    public static boolean hasTenant(Cluster cluster, String tag) {
+        return cluster.meshSettings().topology() == Topology.HUB
+                && rules(cluster).contains(tenantRule(tag));
+    }
+
+    static boolean hasAnyTenant(Cluster cluster) {
+        return rules(cluster).stream().flatMap(rule -> rule.from().stream()).anyMatch(TenantIsolationHandler::isTenant);
+    }
+
+    /** Returns whether a policy selector is the tag of a tenant. */
+    public static boolean isTenant(PolicySelector selector) {
+        return selector.kind() == PolicySelector.Kind.TAG
+                && selector.value().startsWith(ClusterServices.TENANT_TAG_PREFIX);
+    }
+
+    /** Adds a tenant. A hub is not required yet, but the tenant's nodes cannot reach each other until there is one. */
+    static CommandHandlerResult add(StateTransaction tx, InternalCommand.AddTenant command) {
+        String tag = command.tag();
+        Message error = TokenHandler.validate(Set.of(tag));
+        if (error != null) {
+            return rejected("tenant", Reason.INVALID, error);
+        }
+        Cluster cluster = tx.requireCluster();
+        if (cluster.meshSettings().topology() != Topology.HUB) {
+            MeshSettings hubSettings =
+                    new MeshSettings(Topology.HUB, cluster.meshSettings().rotateEvery());
+            tx.cluster = cluster.withMeshSettings(hubSettings);
+            tx.events.add(new Event.MeshPolicySet(hubSettings));
+        }
+        List<AccessRule> rules = new ArrayList<>(rules(cluster));
+        if (rules.contains(tenantRule(tag))) {
+            return accepted(tag, MessageCode.TENANT_EXISTS);
+        }
+        rules.add(tenantRule(tag));
+        AccessPolicy current = cluster.accessPolicy().orElse(new AccessPolicy(null, List.of(), null));
+        CommandHandlerResult result =
+                AccessPolicyHandler.store(tx, new AccessPolicy(current.groups(), rules, current.tests()));
+        return result.isRejected() ? result : accepted(tag, MessageCode.TENANT_ADDED, result.message());
+    }
+
+    private static List<AccessRule> rules(Cluster cluster) {
+        return cluster.accessPolicy().map(AccessPolicy::rules).orElse(List.of());
+    }
+
+    private static AccessRule tenantRule(String tag) {
+        List<PolicySelector> tenant = List.of(new PolicySelector(PolicySelector.Kind.TAG, tag));
+        return new AccessRule(tenant, tenant, null);
+    }
+}

@@ -1,0 +1,225 @@
+package io.wgfabric.core.internal.state;
+
+import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
+import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
+
+import io.wgfabric.api.Command.RevokeToken;
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.Event;
+import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.MessageCode;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.security.Token;
+import io.wgfabric.core.internal.state.InternalCommand.CreateToken;
+import io.wgfabric.core.internal.state.model.CommandEnvelope;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import org.pcollections.TreePSet;
+
+/** Handles the creation, revocation and validation of join tokens. */
+final class TokenHandler {
+
+    private TokenHandler() {}
+
+    static CommandHandlerResult create(StateTransaction tx, CreateToken command) {
+        Message error = validate(command);
+        if (error != null) {
+            return rejected(command.token(), Reason.INVALID, error);
+        }
+        NodeName name = command.name();
+        CommandHandlerResult nameRejection = name == null ? null : NameGuard.validateNotReserved(command.token(), name);
+        if (nameRejection != null) {
+            return nameRejection;
+        }
+        Instant notBefore =
+                Objects.requireNonNullElse(command.notBefore(), tx.time).truncatedTo(ChronoUnit.SECONDS);
+        Instant expires = notBefore.plus(command.ttl());
+        if (!expires.isAfter(tx.time)) {
+            return rejected(command.token(), Reason.INVALID, MessageCode.TOKEN_EXPIRY_IN_PAST);
+        }
+        if (tx.tokens.containsKey(command.token())) {
+            return rejected(command.token(), Reason.TOKEN_EXISTS, MessageCode.TOKEN_ID_TAKEN);
+        }
+        if (command.address() != null) {
+            Message addressError = tx.addresses.checkAvailable(command.address(), name, command.token(), tx.time);
+            if (addressError != null) {
+                return rejected(command.token(), Reason.ADDRESS_TAKEN, addressError);
+            }
+        }
+        if (tx.tokens.size() >= ClusterLimits.MAX_TOKENS && !evictUnusableToken(tx)) {
+            return rejected(
+                    command.token(), Reason.LIMIT_REACHED, MessageCode.TOKEN_LIMIT_REACHED, ClusterLimits.MAX_TOKENS);
+        }
+        if (command.address() != null) {
+            tx.addresses = tx.addresses.holdForToken(command.address(), command.token(), expires);
+        }
+        tx.tokens = tx.tokens.plus(
+                command.token(),
+                new Token(
+                        command.token(),
+                        command.role(),
+                        tx.time,
+                        notBefore,
+                        expires,
+                        command.uses(),
+                        0,
+                        Collections.unmodifiableSortedSet(new TreeSet<>(command.tags())),
+                        command.address(),
+                        command.ephemeral(),
+                        null,
+                        TreePSet.empty(),
+                        command.approval(),
+                        command.grace(),
+                        name));
+        tx.events.add(new Event.TokenCreated(command.token()));
+        Message detail = MessageCode.TOKEN_CREATED.with(
+                command.role().text(),
+                command.uses() == 0 ? MessageCode.UNLIMITED : command.uses(),
+                expires,
+                command.approval() == null ? "" : MessageCode.SUFFIX_APPROVAL_REQUIRED.with());
+        return name == null
+                ? accepted(command.token(), detail)
+                : accepted(command.token(), MessageCode.TOKEN_CREATED_FOR_NAME, detail, name);
+    }
+
+    static @Nullable Message validate(Set<String> tags) {
+        if (tags.size() > ClusterLimits.MAX_TAGS) {
+            return MessageCode.TAG_LIMIT_REACHED.with(ClusterLimits.MAX_TAGS);
+        }
+        for (String tag : tags) {
+            if (tag.isEmpty()
+                    || tag.length() > ClusterLimits.MAX_TAG_LENGTH
+                    || !tag.chars().allMatch(c -> c > ' ' && c < 0x7f)) {
+                return MessageCode.TAG_INVALID.with(ClusterLimits.MAX_TAG_LENGTH);
+            }
+        }
+        return null;
+    }
+
+    private static @Nullable Message validate(CreateToken command) {
+        Duration ttl = command.ttl();
+        Instant notBefore = command.notBefore();
+        if (notBefore != null && (notBefore.isBefore(Instant.EPOCH) || notBefore.isAfter(CommandEnvelope.MAX_TIME))) {
+            return MessageCode.TOKEN_START_INVALID.with();
+        }
+        if (ttl.compareTo(ClusterLimits.MIN_TOKEN_TTL) < 0 || ttl.compareTo(ClusterLimits.MAX_TOKEN_TTL) > 0) {
+            return MessageCode.TOKEN_TTL_INVALID.with(ClusterLimits.MAX_TOKEN_TTL.toDays());
+        }
+        if (command.uses() < 0 || command.uses() > ClusterLimits.MAX_TOKEN_USES) {
+            return MessageCode.TOKEN_USES_INVALID.with(ClusterLimits.MAX_TOKEN_USES);
+        }
+        Message tagError = validate(command.tags());
+        if (tagError != null) {
+            return tagError;
+        }
+        if (command.approval() != null && command.role() == NodeRole.MGMT) {
+            return MessageCode.MANAGER_TOKEN_WITH_APPROVAL.with();
+        }
+        if (command.ephemeral() && command.role() == NodeRole.DEVICE) {
+            return MessageCode.DEVICE_TOKEN_EPHEMERAL.with();
+        }
+        Duration grace = command.grace();
+        if (grace != null
+                && (!command.ephemeral()
+                        || grace.compareTo(ClusterLimits.MIN_EPHEMERAL_GRACE) < 0
+                        || grace.compareTo(ClusterLimits.MAX_EPHEMERAL_GRACE) > 0)) {
+            return MessageCode.TOKEN_GRACE_INVALID.with(
+                    ClusterLimits.MIN_EPHEMERAL_GRACE.toSeconds(), ClusterLimits.MAX_EPHEMERAL_GRACE.toDays());
+        }
+        if (command.address() != null && command.uses() != 1) {
+            return MessageCode.TOKEN_ADDRESS_NEEDS_SINGLE_USE.with();
+        }
+        return null;
+    }
+
+    private static boolean evictUnusableToken(StateTransaction tx) {
+        Optional<Token> unusable = tx.tokens.values().stream()
+                .filter(token -> token.nodes().isEmpty() && !isUsable(token, tx.time))
+                .findFirst();
+        unusable.ifPresent(token -> tx.tokens = tx.tokens.minus(token.id()));
+        return unusable.isPresent();
+    }
+
+    static boolean isUsable(Token token, Instant now) {
+        Token.State state = token.stateAt(now);
+        return state == Token.State.VALID || state == Token.State.NOT_YET_VALID;
+    }
+
+    static CommandHandlerResult revoke(StateTransaction tx, RevokeToken command) {
+        Token token = tx.tokens.get(command.token());
+        if (token == null) {
+            return rejected(command.token(), Reason.TOKEN_UNKNOWN, MessageCode.TOKEN_NOT_FOUND, command.token());
+        }
+        token = markRevoked(tx, token);
+        Message cascadeDetail =
+                command.cascade() ? NodeQuarantineHandler.quarantineJoinedNodes(tx, token) : MessageCode.EMPTY.with();
+        tx.events.add(new Event.TokenRevoked(token.id()));
+        return accepted(token.id(), cascadeDetail);
+    }
+
+    private static Token markRevoked(StateTransaction tx, Token token) {
+        if (token.revoked() != null) {
+            return token;
+        }
+        Token revoked = token.withRevoked(tx.time);
+        tx.tokens = tx.tokens.plus(revoked.id(), revoked);
+        if (revoked.address() != null) {
+            tx.addresses = tx.addresses.endTokenHold(revoked.address(), revoked.id());
+        }
+        return revoked;
+    }
+
+    /**
+     * Revokes all still usable tokens created at or before the given time, and returns their number. Retiring the
+     * signing key is not enough, because a lagging manager may briefly still trust it.
+     */
+    static int revokeCreatedUpTo(StateTransaction tx, Instant time) {
+        List<Token> affected = tx.tokens.values().stream()
+                .filter(token -> !token.created().isAfter(time) && isUsable(token, tx.time))
+                .toList();
+        for (Token token : affected) {
+            tx.events.add(new Event.TokenRevoked(markRevoked(tx, token).id()));
+        }
+        return affected.size();
+    }
+
+    /** Returns a rejection if the token cannot currently admit a node with the given role, otherwise null. */
+    static @Nullable CommandHandlerResult validate(StateTransaction tx, TokenId id, NodeRole role) {
+        Token token = tx.tokens.get(id);
+        if (token == null) {
+            return rejected(id, Reason.TOKEN_UNKNOWN, MessageCode.JOIN_TOKEN_NOT_FOUND, id);
+        }
+        Message hint = MessageCode.SUFFIX_ASK_FOR_TOKEN.with(role.text());
+        return switch (token.stateAt(tx.time)) {
+            case REVOKED -> rejected(id, Reason.TOKEN_REVOKED, MessageCode.TOKEN_REVOKED, id, hint);
+            case EXPIRED -> rejected(id, Reason.TOKEN_EXPIRED, MessageCode.TOKEN_EXPIRED, id, token.expires(), hint);
+            case USED_UP -> rejected(id, Reason.TOKEN_USED_UP, MessageCode.TOKEN_USED_UP, id, token.uses(), hint);
+            case NOT_YET_VALID ->
+                rejected(id, Reason.TOKEN_NOT_YET_VALID, MessageCode.TOKEN_NOT_YET_VALID, id, token.notBefore());
+            case VALID -> {
+                String tokenRole = token.role().text();
+                yield token.role() == role
+                        ? null
+                        : rejected(
+                                id,
+                                Reason.TOKEN_WRONG_ROLE,
+                                MessageCode.TOKEN_WRONG_ROLE,
+                                id,
+                                tokenRole,
+                                role.text(),
+                                hint);
+            }
+        };
+    }
+}

@@ -1,0 +1,111 @@
+package io.wgfabric.core.internal.state.model;
+
+import io.wgfabric.api.AuditEntry;
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.OperatorId;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.security.Operator;
+import io.wgfabric.api.security.SealingKeyState;
+import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.api.security.SigningKeyVersions;
+import io.wgfabric.api.security.Token;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.pcollections.TreePMap;
+
+/**
+ * The complete replicated state at one revision. Immutable and structurally shared, so it can be published by assigning
+ * a single reference.
+ *
+ * @param routineAudit the audit log of nodes' updates of themselves and of automatic commands
+ */
+public record FabricState(
+        Revision revision,
+        Instant time,
+        @Nullable Cluster cluster,
+        Keyring keyring,
+        TreePMap<OperatorId, Operator> operators,
+        NodeTable nodeTable,
+        RemovalHistory removed,
+        TreePMap<TokenId, Token> tokens,
+        AddressAllocator addresses,
+        IdempotencyTable requests,
+        AuditLogHashChain audit,
+        AuditLogHashChain routineAudit) {
+
+    /** The cluster's cryptographic keys. Holds encrypted private keys, public keys and their rotation state. */
+    public record Keyring(
+            TreePMap<String, Bytes> secrets,
+            TreePMap<String, Bytes> publicKeys,
+            SealingKeyState sealing,
+            TreePMap<SigningKeyType, SigningKeyVersions> signing) {}
+
+    /**
+     * The history of nodes removed from the cluster. Removed managers are never readmitted. Recently removed nodes are
+     * kept for display.
+     */
+    public record RemovalHistory(TreePMap<NodeId, Revision> managers, TombstoneTable nodes) {}
+
+    public static FabricState empty() {
+        return new FabricState(
+                Revision.ZERO,
+                Instant.EPOCH,
+                null,
+                new Keyring(TreePMap.empty(), TreePMap.empty(), SealingKeyState.INITIAL, TreePMap.empty()),
+                TreePMap.empty(),
+                NodeTable.of(List.of()),
+                new RemovalHistory(TreePMap.empty(), TombstoneTable.empty()),
+                TreePMap.empty(),
+                AddressAllocator.empty(),
+                IdempotencyTable.empty(),
+                AuditLogHashChain.empty(),
+                AuditLogHashChain.empty());
+    }
+
+    /** Returns all managers, whether or not they are voters yet, ordered by ID. */
+    public List<Node> managers() {
+        return routers().stream().filter(Node::isManager).toList();
+    }
+
+    /**
+     * Returns the cluster uptime. This monotonic clock advances while at least one manager is running. It starts at
+     * {@link Instant#EPOCH} when the cluster is created.
+     */
+    public Instant uptime() {
+        return requests.uptime();
+    }
+
+    /** Returns all managers, hubs and subnet routers, ordered by ID. */
+    public List<Node> routers() {
+        return nodeTable.routers().stream().map(nodes()::get).toList();
+    }
+
+    public TreePMap<NodeId, Node> nodes() {
+        return nodeTable.byId();
+    }
+
+    public Optional<Node> find(NodeId id) {
+        return Optional.ofNullable(nodes().get(id));
+    }
+
+    public Optional<Node> find(NodeName name) {
+        return Optional.ofNullable(nodeTable.names().get(name)).map(nodes()::get);
+    }
+
+    public Optional<Node> find(Address address) {
+        return Optional.ofNullable(addresses.leases().get(address)).map(nodes()::get);
+    }
+
+    public Collection<AuditEntry> auditEntries() {
+        return audit.entries().values();
+    }
+}

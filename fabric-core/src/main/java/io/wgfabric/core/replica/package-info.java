@@ -1,5 +1,0 @@
-/** The local replica of the cluster state, built from the replicated log and exposed to applications as views. */
-@NullMarked
-package io.wgfabric.core.replica;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,539 @@
+package io.wgfabric.core.internal.codec;
+
+import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandOutcome;
+import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.Event;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.OperatorId;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.DnsName;
+import io.wgfabric.api.net.DnsRecord;
+import io.wgfabric.api.net.DnsSettings;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.net.PortRange;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.api.node.AgentlessDeviceSpec;
+import io.wgfabric.api.node.DeviceTunnelOptions;
+import io.wgfabric.api.node.GatewaySettings;
+import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.node.KeyRotation;
+import io.wgfabric.api.node.ManagerEndpoints;
+import io.wgfabric.api.node.MeshSettings;
+import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.api.node.Topology;
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.policy.AccessRule;
+import io.wgfabric.api.policy.PolicySelector;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.IdentityProvider;
+import io.wgfabric.api.security.Operator;
+import io.wgfabric.api.security.PresharedKeyState;
+import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.api.security.SigningKeyVersions;
+import io.wgfabric.core.internal.state.InternalCommand;
+import io.wgfabric.core.internal.state.InternalCommand.CreateToken;
+import io.wgfabric.core.internal.state.InternalCommand.JoinNode;
+import io.wgfabric.core.internal.state.InternalCommand.RotateSigningKey;
+import io.wgfabric.core.internal.state.InternalCommand.SetGateways;
+import io.wgfabric.core.internal.state.TestStateMachine;
+import io.wgfabric.core.internal.state.model.CommandEnvelope;
+import io.wgfabric.protocol.internal.access.FilterRule;
+import io.wgfabric.protocol.internal.crypto.CaCertificate;
+import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import io.wgfabric.protocol.internal.netmap.NetmapDelta;
+import io.wgfabric.protocol.internal.netmap.NetmapWithDigest;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sample commands, netmaps and other objects whose encodings are compared with the golden files. A new command needs
+ * one entry in {@link #commands()} with every field set, and another with every nullable field null.
+ */
+public final class GoldenFileFixtures {
+    public static final Instant TIME = Instant.parse("2026-01-02T03:04:05.678Z");
+    public static final Instant LATER = Instant.parse("2026-01-02T04:04:05Z");
+    public static final NodeId NODE = NodeId.of(0x0123_4567_89ab_cdefL);
+    public static final TokenId TOKEN = TokenId.of(0x1122_3344_5566_7788L);
+    private static final ClusterId CLUSTER = ClusterId.of(3);
+    private static final Revision REVISION = new Revision(42);
+    private static final List<Prefix> POOLS = List.of(Prefix.parse("10.80.0.0/16"));
+    public static final IdentityProvider CONFIDENTIAL_PROVIDER = new IdentityProvider(
+            "https://id.example.net",
+            "fabric",
+            List.of("openid"),
+            "groups",
+            Map.of("network", Operator.AccessLevel.ADMIN),
+            Duration.ofMinutes(5),
+            "PEM",
+            IdentityProvider.ClientAuthMethod.CLIENT_SECRET_BASIC,
+            Map.of("prompt", "login", "access_type", "offline"));
+    public static final IdentityProvider PROVIDER = new IdentityProvider(
+            "https://id.example.net/realms/staff",
+            "fabric",
+            List.of("openid", "profile"),
+            "groups",
+            new TreeMap<>(Map.of("network", Operator.AccessLevel.ADMIN)),
+            Duration.ofMinutes(5));
+
+    public static final Operator OPERATOR =
+            new Operator(OperatorId.of(7), "admin", Operator.AccessLevel.ADMIN, bytes(32, 0x51));
+    public static final NodePublicKeys KEYS = new NodePublicKeys(key(1), key(2));
+    public static final NodeEndpoints ENDPOINTS =
+            new NodeEndpoints(List.of(Address.parse("192.0.2.1"), Address.parse("2001:db8::1")), 51820, 51821);
+    private static final NodeEndpoints REFLEXIVE = new NodeEndpoints(
+            List.of(Address.parse("10.1.2.3")),
+            51820,
+            51821,
+            new NodeEndpoints.ReflexiveCandidate(Endpoint.parse("192.0.2.9:40001"), true));
+    public static final ManagerEndpoints SERVICES = new ManagerEndpoints("m1.example.net:7443", "m1.example.net:7800");
+
+    private static final ManagerEndpoints LEVEL_SERVICES =
+            new ManagerEndpoints("m1.example.net:7443", "m1.example.net:7800", 2, null);
+    private static final ManagerEndpoints KEY_SERVICES =
+            new ManagerEndpoints("m1.example.net:7443", "m1.example.net:7800", 2, bytes(65, 0x65));
+
+    /** An access policy that uses every form of selector and port range. */
+    public static final AccessPolicy POLICY = new AccessPolicy(
+            new TreeMap<>(Map.of("db", List.of(PolicySelector.parse("tag:db"), PolicySelector.parse("node:db-1")))),
+            List.of(
+                    new AccessRule(
+                            List.of(PolicySelector.parse("tag:web"), PolicySelector.parse("role:manager")),
+                            List.of(PolicySelector.parse("db"), PolicySelector.parse("192.168.7.0/24")),
+                            List.of(
+                                    PortRange.parse("tcp/5432"),
+                                    PortRange.parse("udp/8000-8100"),
+                                    PortRange.parse("icmp"))),
+                    new AccessRule(List.of(PolicySelector.ANY), List.of(PolicySelector.INTERNET), null)),
+            List.of(
+                    new AccessPolicy.AccessTest(
+                            PolicySelector.parse("tag:web"),
+                            PolicySelector.parse("db"),
+                            List.of(PortRange.parse("tcp/5432")),
+                            List.of(PortRange.parse("tcp/22"))),
+                    new AccessPolicy.AccessTest(PolicySelector.ANY, PolicySelector.ANY, null, null)));
+
+    public static final DnsSettings DNS = new DnsSettings(
+            "corp.example",
+            List.of(new DnsRecord(new NodeName("db"), "10.80.0.9"), new DnsRecord(new NodeName("www"), "web-1")));
+
+    private static final DnsSettings.Upstream UPSTREAM =
+            new DnsSettings.Upstream("corp.example", List.of(Endpoint.parse("10.3.1.53:53")));
+
+    public static final GatewaySettings GATEWAYS =
+            new GatewaySettings(TestStateMachine.key(8), "vpn.example.org", 51_822, List.of(Address.parse("10.8.0.1")));
+
+    private GoldenFileFixtures() {}
+
+    static Bytes bytes(int length, int value) {
+        byte[] bytes = new byte[length];
+        Arrays.fill(bytes, (byte) value);
+        return Bytes.of(bytes);
+    }
+
+    public static PublicKey key(int value) {
+        return PublicKey.of(bytes(PublicKey.BYTES, value).toArray());
+    }
+
+    /** Returns sample commands, keyed by golden file name. A name is the type tag plus a variant suffix. */
+    static Map<String, Command> commands() {
+        SortedMap<String, Bytes> secrets = new TreeMap<>();
+        secrets.put("authority-key", bytes(40, 0x61));
+        secrets.put("token-key", bytes(41, 0x62));
+        SortedMap<String, Bytes> publicKeys = new TreeMap<>();
+        publicKeys.put("token-key", bytes(44, 0x63));
+        Map<String, Command> commands = new LinkedHashMap<>();
+        commands.put(
+                "bootstrap-cluster-1",
+                new InternalCommand.BootstrapCluster(
+                        ClusterId.of(3),
+                        1,
+                        List.of(Prefix.parse("10.80.0.0/16"), Prefix.parse("fd00:80::/64")),
+                        bytes(50, 0x64),
+                        secrets,
+                        publicKeys,
+                        OPERATOR));
+        TreeSet<String> tags = new TreeSet<>(List.of("blue", "edge"));
+        Address address = Address.parse("10.80.0.9");
+        Duration hour = Duration.ofHours(1);
+        commands.put(
+                "create-token-1",
+                new CreateToken(TOKEN, NodeRole.PEER, TIME, Duration.ofMinutes(90), 5, tags, address, true));
+        commands.put(
+                "create-token-1-nulls",
+                new CreateToken(TOKEN, NodeRole.MGMT, null, hour, 0, new TreeSet<>(), null, false));
+        Duration grace = Duration.ofMinutes(20);
+        commands.put(
+                "create-token-1-approval",
+                new CreateToken(TOKEN, NodeRole.PEER, null, hour, 0, new TreeSet<>(), null, true, true, grace, null));
+        commands.put(
+                "create-token-1-name",
+                new CreateToken(
+                        TOKEN,
+                        NodeRole.PEER,
+                        null,
+                        hour,
+                        1,
+                        new TreeSet<>(),
+                        null,
+                        false,
+                        null,
+                        null,
+                        new NodeName("db-1")));
+        commands.put("revoke-token-1", new Command.RevokeToken(TOKEN, true));
+        NodeName m1 = new NodeName("m1");
+        commands.put("join-node-1", new JoinNode(TOKEN, NODE, NodeRole.MGMT, m1, KEYS, ENDPOINTS, SERVICES));
+        commands.put(
+                "join-node-1-level", new JoinNode(TOKEN, NODE, NodeRole.MGMT, m1, KEYS, ENDPOINTS, LEVEL_SERVICES));
+        commands.put("join-node-1-key", new JoinNode(TOKEN, NODE, NodeRole.MGMT, m1, KEYS, ENDPOINTS, KEY_SERVICES));
+        commands.put("update-node-1-key", new InternalCommand.UpdateNode(NODE, ENDPOINTS, KEY_SERVICES));
+        commands.put("update-node-1-level", new InternalCommand.UpdateNode(NODE, ENDPOINTS, LEVEL_SERVICES));
+        commands.put("join-node-1-nulls", new JoinNode(null, NODE, NodeRole.PEER, null, KEYS, ENDPOINTS, null));
+        commands.put("update-node-1", new InternalCommand.UpdateNode(NODE, ENDPOINTS, SERVICES));
+        commands.put("update-node-1-nulls", new InternalCommand.UpdateNode(NODE, ENDPOINTS, null));
+        commands.put("update-node-1-reflexive", new InternalCommand.UpdateNode(NODE, REFLEXIVE, null));
+        commands.put("remove-node-1", new Command.RemoveNode(NODE, "left; \"quoted\", ü"));
+        commands.put("quarantine-node-1", new Command.QuarantineNode(NODE, "lost"));
+        commands.put("quarantine-node-1-period", new Command.QuarantineNode(NODE, "lost", Duration.ofHours(2)));
+        commands.put("release-node-1", new Command.ReleaseNode(NODE));
+        commands.put("rotate-node-key-1", new Command.RotateNodeKey(NODE));
+        commands.put("publish-key-1", new InternalCommand.PublishKey(NODE, InterfaceSlot.SPARE, key(3)));
+        commands.put("advance-rotation-1", new InternalCommand.AdvanceRotation(NODE, KeyRotation.Phase.MOVE_OUT, true));
+        commands.put(
+                "record-refusal-1",
+                new InternalCommand.RecordRefusal("join", CommandRejection.Reason.TOKEN_MALFORMED, 1234));
+        commands.put("raise-level-1", new InternalCommand.RaiseLevel(2));
+        commands.put("recover-cluster-1", new InternalCommand.RecoverCluster(2, NODE, "two disks died"));
+        commands.put(
+                "rotate-sealing-key-1",
+                new InternalCommand.RotateSealingKey(
+                        2, secrets, new TreeMap<>(Map.of(NODE, bytes(114, 0x66), NodeId.of(9), bytes(114, 0x67)))));
+        commands.put("remove-pool-1", new Command.RemovePool(Prefix.parse("10.81.0.0/16")));
+        commands.put("add-pool-1", new Command.AddPool(Prefix.parse("10.81.0.0/16")));
+        commands.put(
+                "reserve-address-1", new Command.ReserveAddress(Address.parse("fd00:80::5"), new NodeName("db-1")));
+        commands.put("release-address-1", new Command.ReleaseAddress(Address.parse("10.80.0.5")));
+        commands.put("create-operator-1", new Command.CreateOperator(OPERATOR));
+        commands.put(
+                "rotate-signing-key-1",
+                new RotateSigningKey(SigningKeyType.TOKEN, 2, 1, bytes(60, 0x68), bytes(44, 0x69)));
+        commands.put(
+                "rotate-signing-key-1-authority",
+                new RotateSigningKey(
+                        SigningKeyType.AUTHORITY,
+                        2,
+                        1,
+                        bytes(60, 0x68),
+                        bytes(60, 0x69),
+                        bytes(60, 0x6a),
+                        bytes(60, 0x6b),
+                        1));
+        commands.put("use-signing-key-1", new InternalCommand.UseSigningKey(SigningKeyType.CONFIG, 2));
+        commands.put("retire-signing-key-1", new Command.RetireSigningKey(SigningKeyType.CONFIG, 1));
+        commands.put("revoke-operator-1", new Command.RevokeOperator(OPERATOR.id()));
+        commands.put("approve-node-1", new Command.ApproveNode(NODE));
+        commands.put(
+                "set-mesh-policy-1", new Command.SetMeshPolicy(new MeshSettings(Topology.HUB, Duration.ofDays(30))));
+        commands.put("set-mesh-policy-1-nulls", new Command.SetMeshPolicy(MeshSettings.DEFAULT));
+        commands.put("set-preshared-keys-1", new InternalCommand.SetPresharedKeys(2, 1, bytes(61, 0x6c)));
+        commands.put("set-preshared-keys-1-nulls", new InternalCommand.SetPresharedKeys(2, 0, null));
+        commands.put("set-ipv6-1", new InternalCommand.SetIpv6(NODE, false));
+        commands.put("set-hub-1", new Command.SetHub(NODE, true));
+        commands.put(
+                "offer-routes-1",
+                new InternalCommand.OfferRoutes(NODE, List.of(Prefix.parse("192.168.7.0/24"), Prefix.parse("::/0"))));
+        commands.put("approve-routes-1", new Command.ApproveRoutes(NODE, List.of(Prefix.parse("192.168.7.0/24"))));
+        commands.put("end-quarantine-1", new InternalCommand.EndQuarantine(NODE, LATER));
+        commands.put("set-time-1", new Command.SetTime());
+        commands.put("renew-device-1", new Command.RenewDevice(NODE, Duration.ofDays(90)));
+        commands.put("renew-device-1-never", new Command.RenewDevice(NODE, null));
+        commands.put("renew-node-1", new Command.RenewNode(NODE));
+        commands.put("rename-node-1", new Command.RenameNode(NODE, new NodeName("web-2")));
+        commands.put("tag-node-1", new Command.TagNode(NODE, new TreeSet<>(List.of("blue", "edge"))));
+        commands.put("set-policy-1", new Command.SetPolicy(POLICY));
+        commands.put("set-policy-1-nulls", new Command.SetPolicy(new AccessPolicy(null, List.of(), null)));
+        commands.put("change-dns-1", new Command.ChangeDns("corp.example", DNS.records(), List.of(new DnsName("old"))));
+        commands.put(
+                "change-dns-1-types",
+                new Command.ChangeDns(
+                        null,
+                        List.of(
+                                new DnsRecord(new DnsName("*.apps"), "web-1"),
+                                new DnsRecord(new DnsName("_ldap._tcp"), "10 5 389 db"),
+                                new DnsRecord(new DnsName("info"), "\"a=1\" \"b=2\"")),
+                        List.of(new DnsName("*.old"))));
+        commands.put("change-dns-1-nulls", new Command.ChangeDns(null, List.of(), List.of()));
+        commands.put("set-upstream-1", new Command.SetUpstream(UPSTREAM));
+        Prefix site = Prefix.parse("192.168.7.0/24");
+        Bytes sealedKey = Bytes.parseHex("0102");
+        AgentlessDeviceSpec device = new AgentlessDeviceSpec(
+                NodeId.of(9),
+                new NodeName("shop-7"),
+                TestStateMachine.key(9),
+                List.of(Address.parse("10.8.0.2")),
+                new TreeSet<>(List.of("shop")),
+                List.of(site),
+                true,
+                Duration.ofDays(90),
+                sealedKey);
+
+        commands.put("approve-routes-1-same-site", new Command.ApproveRoutes(device.id(), List.of(site), true));
+        commands.put("use-router-1", new InternalCommand.UseRouter(device.id(), site));
+        List<Prefix> pools = List.of(Prefix.parse("10.8.0.0/24"));
+        commands.put(
+                "set-gateways-1",
+                new SetGateways(GATEWAYS, List.of(NodeId.of(1)), 1, sealedKey, pools, List.of(device)));
+        commands.put("add-device-1", new InternalCommand.AddDevice(TokenId.of(1), device, 1));
+        commands.put("set-gateways-1-nulls", new SetGateways(GATEWAYS, List.of(), 1, null, List.of(), List.of()));
+        AgentlessDeviceSpec minimal = new AgentlessDeviceSpec(
+                device.id(), device.name(), device.key(), List.of(), new TreeSet<>(), List.of(), false, null, null);
+        commands.put("set-gateways-1-force", new SetGateways(GATEWAYS, List.of(), 1, null, List.of(), List.of(), true));
+        AgentlessDeviceSpec dialed = new AgentlessDeviceSpec(
+                device.id(),
+                device.name(),
+                device.key(),
+                device.addresses(),
+                new TreeSet<>(),
+                List.of(),
+                false,
+                null,
+                sealedKey,
+                new DeviceTunnelOptions("shop.example.org:51820", 25, 1380));
+        commands.put(
+                "import-server-1",
+                new InternalCommand.ImportServer(
+                        GATEWAYS, List.of(NodeId.of(1)), 1, sealedKey, pools, List.of(site), List.of(dialed)));
+        commands.put("add-device-1-nulls", new InternalCommand.AddDevice(null, minimal, 1));
+        commands.put("set-identity-provider-1", new Command.SetIdentityProvider(PROVIDER));
+        commands.put(
+                "set-identity-provider-with-secret-1",
+                new InternalCommand.SetIdentityProviderWithSecret(
+                        CONFIDENTIAL_PROVIDER, 7, Bytes.of(new byte[] {1, 2, 3}), 1));
+        commands.put("set-identity-provider-1-none", new Command.SetIdentityProvider(null));
+        commands.put("add-tenant-1", new InternalCommand.AddTenant("tenant:acme"));
+        commands.put("bypass-hub-1", new InternalCommand.BypassHub(NodeId.of(1), true));
+        commands.put("move-devices-1", new InternalCommand.MoveDevices(NodeId.of(1), List.of(device.id())));
+        commands.put("set-policy-1-merge-tenants", new Command.SetPolicy(null, true));
+        commands.put("set-policy-1-none", new Command.SetPolicy(null));
+        return commands;
+    }
+
+    /** Wraps a command with its time, actor and request ID, as stored in the Raft log. */
+    static CommandEnvelope envelope(Command command) {
+        return new CommandEnvelope(
+                TIME,
+                LATER,
+                NODE.text(),
+                new Actor(Actor.Kind.OPERATOR, OPERATOR.id().text(), "192.0.2.7"),
+                new RequestId("Req.1:2_3-4"),
+                command);
+    }
+
+    static CommandEnvelope envelopeWithUser() {
+        Actor.User user = new Actor.User(PROVIDER.issuer(), "248289761001", "alice", Operator.AccessLevel.ADMIN);
+        return new CommandEnvelope(
+                TIME,
+                LATER,
+                NODE.text(),
+                Actor.user(user, "192.0.2.1"),
+                new RequestId("1"),
+                new Command.SetIdentityProvider(null));
+    }
+
+    static Map<String, CommandOutcome> outcomes() {
+        Revision revision = new Revision(42);
+        Map<String, CommandOutcome> outcomes = new LinkedHashMap<>();
+        for (Event event : List.of(
+                new Event.ClusterBootstrapped(ClusterId.of(3)),
+                new Event.TokenCreated(TOKEN),
+                new Event.TokenRevoked(TOKEN),
+                new Event.NodeJoined(NODE),
+                new Event.NodeChanged(NODE),
+                new Event.NodeLeft(NODE),
+                new Event.RefusalRecorded(),
+                new Event.LevelRaised(2),
+                new Event.ClusterRecovered(2),
+                new Event.SealingKeyRotated(2),
+                new Event.PoolAdded(Prefix.parse("10.81.0.0/16")),
+                new Event.PoolRemoved(Prefix.parse("10.81.0.0/16")),
+                new Event.AddressReserved(Address.parse("fd00:80::5"), new NodeName("db-1")),
+                new Event.AddressReleased(Address.parse("10.80.0.5")),
+                new Event.OperatorCreated(OPERATOR.id()),
+                new Event.OperatorRevoked(OPERATOR.id()),
+                new Event.SigningKeyChanged(SigningKeyType.CONFIG, new SigningKeyVersions(1, 2, 2, TIME)),
+                new Event.MeshPolicySet(new MeshSettings(Topology.HUB, Duration.ofDays(30))),
+                new Event.PresharedKeysSet(new PresharedKeyState(2, true)),
+                new Event.TimeSet(LATER, TIME, List.of(NODE)),
+                new Event.PolicySet(3),
+                new Event.IdentityProviderSet(),
+                new Event.TokenUsed(TokenId.of(2), NODE),
+                new Event.DnsChanged(DNS))) {
+            outcomes.put(
+                    "accepted-" + event.getClass().getSimpleName(),
+                    new CommandOutcome.Accepted(revision, List.of(event)));
+        }
+        DnsSettings forwarded = DNS.withUpstream(UPSTREAM);
+        outcomes.put(
+                "accepted-upstream", new CommandOutcome.Accepted(revision, List.of(new Event.DnsChanged(forwarded))));
+        outcomes.put(
+                "rejected",
+                new CommandOutcome.Rejected(
+                        revision, new CommandRejection(CommandRejection.Reason.POOL_EXHAUSTED, "no address is left")));
+        return outcomes;
+    }
+
+    /** Returns the netmaps by golden file name. */
+    static Map<String, Netmap> netmaps() {
+        Map<String, Netmap> netmaps = new TreeMap<>();
+        netmaps.put("netmap-1", netmap());
+        netmaps.put("netmap-1-signer", netmapAfterSignerRotation());
+        netmaps.put("netmap-1-authorities", netmapWithTwoCas());
+        netmaps.put("netmap-1-hubs", hubNetmap(null));
+        netmaps.put("netmap-1-rules", policyNetmap(null));
+        FilterRule toNode = new FilterRule(List.of(Prefix.parse("10.80.0.2/32")), null, null);
+        FilterRule toInternet = new FilterRule(
+                List.of(Prefix.parse("10.80.0.0/16")),
+                List.of(Prefix.parse("0.0.0.0/0")),
+                List.of(PortRange.parse("tcp/443")));
+        netmaps.put(
+                "netmap-1-filter", policyNetmap(new Netmap.SpokeConfig(NODE, List.of(), List.of(toNode, toInternet))));
+        netmaps.put("netmap-1-spoke", hubNetmap(new Netmap.SpokeConfig(NODE, List.of(Prefix.parse("192.168.9.0/24")))));
+        Member device = new Member(
+                NodeId.of(9),
+                new NodeName("phone"),
+                NodeRole.DEVICE,
+                List.of(Address.parse("10.8.0.2")),
+                new NodePublicKeys(key(9), key(9)),
+                NodeEndpoints.NONE,
+                TIME,
+                null,
+                null,
+                null,
+                null,
+                null,
+                NODE);
+        netmaps.put(
+                "netmap-1-devices",
+                new Netmap(
+                        CLUSTER,
+                        1,
+                        REVISION,
+                        1420,
+                        POOLS,
+                        List.of(device),
+                        null,
+                        null,
+                        null,
+                        null,
+                        null,
+                        null,
+                        GATEWAYS,
+                        null));
+        return netmaps;
+    }
+
+    static Map<String, NetmapDelta> deltas() {
+        Netmap base = netmap();
+        Member manager = base.members().get(0);
+        Member peer = base.members().get(1);
+        NetmapWithDigest older = NetmapWithDigest.of(netmapAt(42, List.of(peer, manager), null));
+        Map<String, NetmapDelta> deltas = new TreeMap<>();
+        deltas.put(
+                "netmap-delta-1",
+                NetmapDelta.between(
+                        older, NetmapWithDigest.of(netmapAt(43, hubNetmap(null).members(), Topology.HUB))));
+        deltas.put(
+                "netmap-delta-1-members",
+                NetmapDelta.between(older, NetmapWithDigest.of(netmapAt(43, List.of(peer), null))));
+        return deltas;
+    }
+
+    /** Returns a sample netmap with the given revision, members and topology. Members must be sorted by ID. */
+    private static Netmap netmapAt(long revision, List<Member> members, @Nullable Topology topology) {
+        return new Netmap(CLUSTER, 2, new Revision(revision), 1420, POOLS, members, null, null, topology, null);
+    }
+
+    private static Netmap netmapAfterSignerRotation() {
+        return new Netmap(CLUSTER, 2, REVISION, 1420, POOLS, netmap().members(), 2, null, null, null);
+    }
+
+    private static Netmap netmapWithTwoCas() {
+        List<CaCertificate> cas = List.of(
+                new CaCertificate(2, bytes(60, 0x6a), bytes(60, 0x6b)), new CaCertificate(1, bytes(60, 0x6c), null));
+        return new Netmap(CLUSTER, 2, REVISION, 1420, POOLS, netmap().members(), null, cas, null, null);
+    }
+
+    /**
+     * Returns a test netmap with a tagged node. It has access rules if {@code spoke} is null; otherwise it is that
+     * spoke's netmap.
+     */
+    private static Netmap policyNetmap(Netmap.@Nullable SpokeConfig spoke) {
+        List<Member> members = List.of(peer(null, null, new TreeSet<>(List.of("web"))));
+        if (spoke != null) {
+            return new Netmap(CLUSTER, 2, REVISION, 1420, POOLS, members, null, null, Topology.HUB, spoke);
+        }
+        List<AccessRule> rules = POLICY.expandedRules();
+        return new Netmap(CLUSTER, 2, REVISION, 1420, POOLS, members, null, null, null, null, rules, DNS, null, 1);
+    }
+
+    /**
+     * Returns a test netmap for a hub-and-spoke cluster. It has subnet routes. A non-null argument makes it one spoke's
+     * netmap.
+     */
+    private static Netmap hubNetmap(Netmap.@Nullable SpokeConfig spoke) {
+        Member hub = peer(true, List.of(Prefix.parse("192.168.7.0/24"), Prefix.parse("0.0.0.0/0")), null);
+        return new Netmap(CLUSTER, 2, REVISION, 1420, POOLS, List.of(hub), null, null, Topology.HUB, spoke);
+    }
+
+    private static Member peer(@Nullable Boolean hub, @Nullable List<Prefix> routes, @Nullable SortedSet<String> tags) {
+        NodeName name = new NodeName("p7");
+        List<Address> addresses = List.of(Address.parse("10.80.0.7"));
+        return new Member(
+                NODE, name, NodeRole.PEER, addresses, KEYS, ENDPOINTS, TIME, null, null, hub, routes, tags, null);
+    }
+
+    private static Netmap netmap() {
+        List<Address> addresses = List.of(Address.parse("10.80.0.1"), Address.parse("fd00:80::1"));
+        KeyRotation rotation = new KeyRotation(KeyRotation.Phase.MOVE_OUT, TIME, new Revision(40));
+        Member manager = new Member(
+                NODE,
+                new NodeName("m1"),
+                NodeRole.MGMT,
+                addresses,
+                KEYS,
+                ENDPOINTS,
+                TIME,
+                "m1.example.net:7443",
+                rotation);
+        Member peer = new Member(
+                NodeId.of(9),
+                new NodeName("p1"),
+                NodeRole.PEER,
+                List.of(Address.parse("10.80.0.2")),
+                new NodePublicKeys(key(4), key(5)),
+                new NodeEndpoints(List.of(), 51820, 51821),
+                LATER,
+                null,
+                null);
+        return new Netmap(CLUSTER, 2, REVISION, 1420, POOLS, List.of(manager, peer));
+    }
+}

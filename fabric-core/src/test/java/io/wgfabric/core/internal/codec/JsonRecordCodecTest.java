@@ -1,0 +1,187 @@
+package io.wgfabric.core.internal.codec;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.Command;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.node.TunnelStatus;
+import io.wgfabric.core.internal.state.GoldenSnapshotFixtures;
+import io.wgfabric.protocol.internal.codec.Json;
+import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
+import io.wgfabric.protocol.internal.crypto.CaCertificate;
+import io.wgfabric.protocol.internal.wire.CertificateRequest;
+import io.wgfabric.protocol.internal.wire.CertificateResponse;
+import io.wgfabric.protocol.internal.wire.Heartbeat;
+import io.wgfabric.protocol.internal.wire.HeartbeatResponse;
+import io.wgfabric.protocol.internal.wire.JoinRequest;
+import io.wgfabric.protocol.internal.wire.JoinResponse;
+import io.wgfabric.protocol.internal.wire.PresharedKeyRequest;
+import io.wgfabric.protocol.internal.wire.PresharedKeyResponse;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+
+/** Tests that the agent's own JSON codec for records produces the same output as Jackson data binding. */
+class JsonRecordCodecTest {
+    private static final CaCertificate CA =
+            new CaCertificate(2, GoldenFileFixtures.bytes(9, 1), GoldenFileFixtures.bytes(9, 2));
+
+    static Stream<Object> values() {
+        List<Object> values = new ArrayList<>();
+        values.addAll(GoldenFileFixtures.netmaps().values());
+        values.addAll(GoldenFileFixtures.deltas().values());
+        GoldenSnapshotFixtures.all()
+                .values()
+                .forEach(state -> values.addAll(state.nodes().values()));
+        PresharedKeyRequest.PeerPair pair = new PresharedKeyRequest.PeerPair(
+                1, GoldenFileFixtures.key(1), GoldenFileFixtures.NODE, GoldenFileFixtures.key(2));
+        values.add(new JoinRequest(
+                new RequestId("r-1"),
+                "a \"token\" \\ of ä, \u0001 and \n",
+                NodeRole.MGMT,
+                new NodeName("m1"),
+                GoldenFileFixtures.KEYS,
+                GoldenFileFixtures.ENDPOINTS,
+                GoldenFileFixtures.SERVICES,
+                GoldenFileFixtures.bytes(5, 3)));
+        values.add(new Heartbeat(
+                1,
+                new Revision(7),
+                Revision.ZERO,
+                "1.2.3",
+                "kernel",
+                3,
+                new Heartbeat.TrafficStats(4L, null, 5, Long.MAX_VALUE),
+                1,
+                GoldenFileFixtures.bytes(32, 4),
+                0L,
+                List.of(GoldenFileFixtures.NODE),
+                List.of(TunnelStatus.direct(GoldenFileFixtures.NODE, 12L))));
+        values.add(new HeartbeatResponse(
+                Endpoint.parse("[2001:db8::1]:51820"),
+                null,
+                true,
+                new HeartbeatResponse.StaticPeers(List.of(GoldenFileFixtures.NODE), true)));
+        values.add(new HeartbeatResponse(
+                null, new HeartbeatResponse.MonitoringAssignment(List.of(), List.of()), null, null));
+        values.add(new CertificateRequest(GoldenFileFixtures.bytes(5, 5)));
+        values.add(new CertificateResponse(GoldenFileFixtures.bytes(5, 6), List.of(CA)));
+        values.add(new PresharedKeyRequest(List.of(pair)));
+        values.add(new PresharedKeyResponse(
+                List.of(new PresharedKeyResponse.IssuedKey(pair, GoldenFileFixtures.bytes(32, 7)))));
+        values.add(new StateVersion(2, new Revision(3)));
+        return values.stream();
+    }
+
+    @ParameterizedTest
+    @MethodSource("values")
+    void recordEncodingMatchesDataBinding(Object value) {
+        assertTrue(
+                JsonRecordCodec.supports(value.getClass()),
+                "type has no adapter, so an agent would load Jackson data binding");
+        byte[] json = Json.mapper().writeValueAsBytes(value);
+        assertEquals(text(json), text(JsonRecordCodec.write(value)));
+        assertEquals(value, JsonRecordCodec.read(json, value.getClass()));
+        assertEquals(value, JsonRecordCodec.read(text(json), value.getClass()));
+    }
+
+    @Test
+    void arrayEncodingMatchesDataBinding() {
+        CaCertificate[] value = {CA, new CaCertificate(3, GoldenFileFixtures.bytes(9, 1), null)};
+        byte[] json = JsonRecordCodec.write(value);
+        assertEquals(text(Json.mapper().writeValueAsBytes(value)), text(json));
+        assertArrayEquals(value, JsonRecordCodec.read(json, CaCertificate[].class));
+    }
+
+    @Test
+    void supportsJoinResponse() {
+        assertTrue(JsonRecordCodec.supports(JoinResponse.class));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "",
+                "null",
+                "[]",
+                "{",
+                "{\"epoch\":1,\"revision\":2}}",
+                "{\"epoch\":1,\"revision\":2} 3",
+                "{\"revision\":2}",
+                "{\"epoch\":null,\"revision\":2}",
+                "{\"epoch\":1}",
+                "{\"epoch\":\"1\",\"revision\":2}",
+                "{\"epoch\":1.5,\"revision\":2}",
+                "{\"epoch\":-1,\"revision\":2}",
+                "{\"epoch\":1,\"revision\":-2}",
+                "{\"epoch\":9223372036854775808,\"revision\":2}",
+                "{\"epoch\":1,\"epoch\":1,\"revision\":2}",
+                "{\"epoch\":1,\"revision\":2,\"more\":3}"
+            })
+    void rejectsMalformedRecord(String json) {
+        assertThrows(JacksonException.class, () -> JsonRecordCodec.read(json, StateVersion.class));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "{\"pairs\":[null]}",
+                "{\"pairs\":{}}",
+                "{\"pairs\":[{\"generation\":2147483648}]}",
+                "{\"pairs\":[{\"generation\":1,\"own\":\"no key\"}]}"
+            })
+    void rejectsMalformedList(String json) {
+        assertThrows(JacksonException.class, () -> JsonRecordCodec.read(json, PresharedKeyRequest.class));
+    }
+
+    @Test
+    void unsupportedTypesFallBackToDataBinding() {
+        Command command = new Command.RevokeToken(GoldenFileFixtures.TOKEN, true);
+        assertFalse(JsonRecordCodec.supports(command.getClass()));
+        assertEquals(text(Json.mapper().writeValueAsBytes(command)), text(JsonRecordCodec.write(command)));
+        Map<String, String> map = Map.of("a", "b");
+        assertEquals("{\"a\":\"b\"}", text(JsonRecordCodec.write(map)));
+        assertEquals(
+                "b",
+                JsonRecordCodec.read("{\"a\":\"b\"}", JsonNode.class).path("a").asString());
+    }
+
+    @Test
+    void extractsTopLevelScalarsAsStrings() {
+        byte[] json = "{\"type\":\"t\",\"revision\":7,\"more\":{\"type\":1},\"list\":[1],\"none\":null,\"yes\":true}"
+                .getBytes(StandardCharsets.UTF_8);
+        assertEquals(Map.of("type", "t", "revision", "7", "yes", "true"), JsonRecordCodec.scalars(json));
+        assertEquals(Map.of(), JsonRecordCodec.scalars(new byte[0]));
+        assertThrows(JacksonException.class, () -> JsonRecordCodec.scalars(new byte[] {'<'}));
+    }
+
+    private static String text(byte[] json) {
+        return new String(json, StandardCharsets.UTF_8);
+    }
+
+    @Test
+    void ignoresUnknownFieldsOnlyWhenTolerant() {
+        byte[] newer = "{\"next\":{\"of\":[1]},\"seen\":\"192.0.2.1:7\"}".getBytes(StandardCharsets.UTF_8);
+        assertEquals(
+                Endpoint.parse("192.0.2.1:7"),
+                JsonRecordCodec.readTolerant(newer, HeartbeatResponse.class).seen());
+        assertThrows(JacksonException.class, () -> JsonRecordCodec.read(newer, HeartbeatResponse.class));
+    }
+}

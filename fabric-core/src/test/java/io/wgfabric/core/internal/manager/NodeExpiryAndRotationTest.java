@@ -1,0 +1,317 @@
+package io.wgfabric.core.internal.manager;
+
+import static io.wgfabric.core.DynamicProxyStubs.stub;
+import static io.wgfabric.core.internal.state.TestStateMachine.submitTo;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.AuditEntry;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandOutcome;
+import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.Fabric;
+import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.node.KeyRotation;
+import io.wgfabric.api.node.RemovedNode;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
+import io.wgfabric.core.internal.log.RaftMemberStatus;
+import io.wgfabric.core.internal.log.ReplicatedLog;
+import io.wgfabric.core.internal.presence.NodePresenceTracker;
+import io.wgfabric.core.internal.replica.FabricStateReplica;
+import io.wgfabric.core.internal.state.InternalCommand;
+import io.wgfabric.core.internal.state.TestStateMachine;
+import io.wgfabric.protocol.internal.wire.Heartbeat;
+import io.wgfabric.protocol.internal.wire.RaftRole;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests the Raft leader's time-based actions on nodes. The leader removes ephemeral nodes, ends quarantines and skips
+ * offline nodes in a key rotation.
+ */
+class NodeExpiryAndRotationTest {
+    private static final NodeId NODE = NodeId.of(1);
+    private static final Duration GRACE = ClusterLimits.DEFAULT_EPHEMERAL_GRACE;
+
+    private Instant now = TestStateMachine.START;
+    private boolean isLeader = true;
+    private final InstantSource clock = () -> now;
+
+    @AutoClose
+    private final FabricStateReplica fabric = FabricStateReplica.open(new InMemoryReplicatedLog(), clock);
+
+    private final NodePresenceTracker presence = new NodePresenceTracker(clock);
+    private final LeaderControlLoop controller = new LeaderControlLoop(fabric, log(), presence, clock);
+    private int requests;
+
+    /** Returns a stub Raft log that reports only whether this manager is the leader. */
+    private ReplicatedLog log() {
+        return stub(ReplicatedLog.class, (proxy, method, arguments) -> {
+            if (!method.getName().equals("status")) {
+                throw new UnsupportedOperationException(method.getName());
+            }
+            RaftRole role = isLeader ? RaftRole.LEADER : RaftRole.FOLLOWER;
+            String leader = isLeader ? "m" : "other";
+            return new RaftMemberStatus("m", role, leader, 1, 1, 0, 0, new TreeSet<>(List.of("m")), Set.of("m"));
+        });
+    }
+
+    private void submit(Command command) {
+        submit(TestStateMachine.SYSTEM, command);
+    }
+
+    private void submit(Actor actor, Command command) {
+        submitTo(fabric, actor, "r" + requests++, command);
+    }
+
+    @BeforeEach
+    void bootstrap() {
+        submit(TestStateMachine.bootstrap("10.0.0.0/24"));
+        controller.tick();
+    }
+
+    private void joinEphemeral(@Nullable Duration grace) {
+        TokenId token = TokenId.of(1);
+        submit(new InternalCommand.CreateToken(
+                token, NodeRole.PEER, null, Duration.ofDays(1), 0, new TreeSet<>(), null, true, null, grace, null));
+        submit(
+                new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"),
+                TestStateMachine.joinNode(token, 1, NodeRole.PEER));
+    }
+
+    private void heartbeat() {
+        presence.recordHeartbeat(NODE, new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0));
+    }
+
+    private boolean isMember() {
+        return fabric.view().node(NODE).isPresent();
+    }
+
+    /** Advances the clock, ticking the controller once per second. */
+    private void advance(Duration duration) {
+        for (long second = 0; second < duration.toSeconds(); second++) {
+            now = now.plusSeconds(1);
+            controller.tick();
+        }
+    }
+
+    @Test
+    void removesEphemeralNodeExactlyAfterGracePeriod() {
+        joinEphemeral(null);
+        heartbeat();
+        advance(GRACE.minusSeconds(1));
+        assertTrue(isMember());
+        advance(Duration.ofSeconds(1));
+        assertFalse(isMember());
+        RemovedNode removed = fabric.view().removedNode(NODE).orElseThrow();
+        assertEquals("ephemeral node offline for 300 s", removed.cause());
+        assertEquals(Actor.system("conductor"), removed.by());
+    }
+
+    @Test
+    void usesGracePeriodFromToken() {
+        joinEphemeral(Duration.ofSeconds(30));
+        heartbeat();
+        advance(Duration.ofSeconds(29));
+        assertTrue(isMember());
+        advance(Duration.ofSeconds(1));
+        assertFalse(isMember());
+    }
+
+    @Test
+    void keepsEphemeralNodeWhileALostManagerMayHaveHeardFromIt() {
+        joinEphemeral(ClusterLimits.MIN_EPHEMERAL_GRACE);
+        presence.recordHeartbeat(
+                NODE,
+                new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0, null, null, null, null, null, List.of())
+                        .withOnDemand(true));
+        presence.onGossip("lost", "{\"heartbeats\":[]}".getBytes(StandardCharsets.UTF_8));
+        advance(Duration.ofSeconds(21));
+        assertTrue(isMember());
+        advance(Duration.ofSeconds(1));
+        assertFalse(isMember());
+    }
+
+    @Test
+    void newNodeGetsFullGracePeriod() {
+        advance(GRACE.multipliedBy(2));
+        joinEphemeral(null);
+        controller.tick();
+        advance(GRACE.minusSeconds(1));
+        assertTrue(isMember());
+        advance(Duration.ofSeconds(1));
+        assertFalse(isMember());
+    }
+
+    @Test
+    void newLeaderRestartsGracePeriod() {
+        joinEphemeral(null);
+        heartbeat();
+        isLeader = false;
+        advance(GRACE.multipliedBy(2));
+        assertTrue(isMember());
+        isLeader = true;
+        controller.tick();
+        assertTrue(isMember(), "a new leader must wait for heartbeats that other managers may not have gossiped yet");
+        advance(GRACE.minusSeconds(1));
+        assertTrue(isMember());
+        advance(Duration.ofSeconds(1));
+        assertFalse(isMember());
+    }
+
+    @Test
+    void gossipedHeartbeatResetsGracePeriod() {
+        joinEphemeral(null);
+        advance(GRACE.minusSeconds(10));
+        NodePresenceTracker other = new NodePresenceTracker(clock);
+        other.recordHeartbeat(NODE, new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0));
+        other.gossip(stub(ReplicatedLog.class, (proxy, method, arguments) -> {
+            presence.onGossip("other", (byte[]) arguments[0]);
+            return null;
+        }));
+        advance(GRACE.minusSeconds(1));
+        assertTrue(isMember());
+        advance(Duration.ofSeconds(1));
+        assertFalse(isMember(), "node must be removed even though the manager that received its heartbeat is down");
+    }
+
+    @Test
+    void gracePeriodStartsAfterQuarantineRelease() {
+        joinEphemeral(null);
+        heartbeat();
+        submit(new Command.QuarantineNode(NODE, "odd"));
+        advance(GRACE.multipliedBy(2));
+        assertTrue(isMember());
+        submit(new Command.ReleaseNode(NODE));
+        advance(GRACE.minusSeconds(1));
+        assertTrue(isMember());
+        advance(Duration.ofSeconds(1));
+        assertFalse(isMember());
+    }
+
+    @Test
+    void endsExpiredQuarantine() {
+        joinEphemeral(null);
+        submit(new Command.QuarantineNode(NODE, "odd", Duration.ofHours(2)));
+        advance(Duration.ofHours(2).minusSeconds(1));
+        assertTrue(fabric.view().node(NODE).orElseThrow().isQuarantined());
+        advance(Duration.ofSeconds(1));
+        assertTrue(fabric.view().node(NODE).orElseThrow().isActive());
+        List<AuditEntry> audit = fabric.view().audit();
+        AuditEntry last = audit.get(audit.size() - 1);
+        assertEquals("end-quarantine", last.action());
+        assertEquals("accepted", last.outcome());
+        assertEquals(Actor.system("conductor"), last.actor());
+        long entries = last.number();
+        advance(Duration.ofSeconds(5));
+        assertEquals(
+                entries,
+                fabric.view().audit().get(fabric.view().audit().size() - 1).number(),
+                "quarantine end must be submitted only once");
+    }
+
+    @Test
+    void doesNotResubmitPendingQuarantineEnd() {
+        joinEphemeral(null);
+        submit(new Command.QuarantineNode(NODE, "odd", Duration.ofMinutes(1)));
+        now = now.plus(Duration.ofMinutes(1));
+        List<CompletableFuture<CommandOutcome>> submissions = new ArrayList<>();
+        Fabric slowFabric = stub(Fabric.class, (proxy, method, arguments) -> {
+            if (!method.getName().equals("submit")) {
+                return method.invoke(fabric, arguments);
+            }
+            submissions.add(new CompletableFuture<>());
+            return submissions.get(submissions.size() - 1);
+        });
+        LeaderControlLoop slowController = new LeaderControlLoop(slowFabric, log(), presence, clock);
+        slowController.tick();
+        submit(new InternalCommand.RecordRefusal("test", CommandRejection.Reason.INVALID, 1));
+        slowController.tick();
+        assertEquals(1, submissions.size());
+
+        submissions.get(0).completeExceptionally(new IllegalStateException("no quorum"));
+        slowController.tick();
+        assertEquals(2, submissions.size());
+    }
+
+    @Test
+    void followerDoesNotEndQuarantine() {
+        joinEphemeral(null);
+        submit(new Command.QuarantineNode(NODE, "odd", Duration.ofMinutes(1)));
+        isLeader = false;
+        advance(Duration.ofMinutes(2));
+        assertTrue(fabric.view().node(NODE).orElseThrow().isQuarantined());
+        isLeader = true;
+        controller.tick();
+        assertTrue(fabric.view().node(NODE).orElseThrow().isActive());
+    }
+
+    private void join(int nodes) {
+        TokenId token = TokenId.of(1);
+        submit(new TestStateMachine().createToken(1, NodeRole.PEER, nodes));
+        Actor holder = new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1");
+        for (int node = 1; node <= nodes; node++) {
+            submit(holder, TestStateMachine.joinNode(token, node, NodeRole.PEER));
+        }
+    }
+
+    private void reportConverged(List<NodeId> awaited, NodeId... nodes) {
+        StateVersion version = fabric.view().stateVersion();
+        Revision converged = awaited.isEmpty() ? version.revision() : Revision.ZERO;
+        Heartbeat heartbeat = new Heartbeat(
+                version.epoch(), version.revision(), converged, "1", "test", 2, null, null, null, null, awaited, null);
+        for (NodeId node : nodes) {
+            presence.recordHeartbeat(node, heartbeat);
+        }
+    }
+
+    private KeyRotation.@Nullable Phase phase() {
+        KeyRotation rotation = fabric.view().node(NODE).orElseThrow().rotation();
+        return rotation == null ? null : rotation.phase();
+    }
+
+    @Test
+    void rotationWaitsForOfflineNodeUntilSilenceLimit() {
+        NodeId online = NodeId.of(2);
+        NodeId silent = NodeId.of(3);
+        join(3);
+        reportConverged(List.of(), NODE, online, silent);
+        submit(new Command.RotateNodeKey(NODE));
+        submit(
+                new Actor(Actor.Kind.PEER, NODE.text(), "192.0.2.1"),
+                new InternalCommand.PublishKey(NODE, InterfaceSlot.SPARE, TestStateMachine.key(9)));
+        assertEquals(KeyRotation.Phase.MOVE_OUT, phase());
+        Duration elapsed = Duration.ZERO;
+        while (elapsed.compareTo(LeaderControlLoop.SKIP_SILENT_AFTER.minusSeconds(1)) < 0) {
+            reportConverged(List.of(silent), NODE, online);
+            advance(Duration.ofSeconds(1));
+            elapsed = elapsed.plusSeconds(1);
+        }
+        assertEquals(NodePresenceTracker.Status.OFFLINE, presence.status(silent));
+        assertEquals(
+                KeyRotation.Phase.MOVE_OUT,
+                phase(),
+                "rotation must wait, because an offline node's tunnels may still carry traffic");
+        advance(Duration.ofSeconds(2));
+        assertEquals(KeyRotation.Phase.REKEY_MAIN, phase());
+    }
+}

@@ -1,0 +1,271 @@
+package io.wgfabric.core.internal.presence;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.core.internal.presence.NodePresenceTracker.Status;
+import io.wgfabric.protocol.internal.Timing;
+import io.wgfabric.protocol.internal.wire.Heartbeat;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.IntPredicate;
+import org.junit.jupiter.api.Test;
+
+class NodePresenceTrackerTest {
+    private static final NodeId NODE = NodeId.of(1);
+
+    private Instant now = Instant.parse("2026-01-01T00:00:00Z");
+    private final InstantSource clock = () -> now;
+    private final NodePresenceTracker presence = new NodePresenceTracker(clock);
+
+    private static Heartbeat heartbeat(long revision) {
+        return new Heartbeat(1, new Revision(revision), new Revision(revision), "0", "kernel", 3);
+    }
+
+    @Test
+    void silentNodeBecomesSuspectThenOffline() {
+        presence.recordHeartbeat(NODE, heartbeat(1));
+        assertEquals(Status.ONLINE, presence.status(NODE));
+        now = now.plus(Timing.SUSPECT_AFTER);
+        assertEquals(Status.SUSPECT, presence.status(NODE));
+        now = now.plus(Timing.OFFLINE_AFTER);
+        assertEquals(Status.OFFLINE, presence.status(NODE));
+    }
+
+    @Test
+    void livenessSignalRefreshesAndGossipsLastHeartbeat() {
+        presence.confirmAlive(NODE, Duration.ZERO);
+        assertEquals(
+                Optional.empty(), presence.last(NODE), "a liveness signal before the first heartbeat must be ignored");
+        presence.recordHeartbeat(NODE, "192.0.2.7", heartbeat(7));
+        presence.gossip(ReplicatedLogStub.create(datagram -> {}));
+        Instant first = now;
+        now = now.plusSeconds(10);
+        presence.confirmAlive(NODE, Duration.ofSeconds(1));
+        presence.confirmAlive(NODE, Duration.ofSeconds(5));
+        NodePresenceTracker other = new NodePresenceTracker(clock);
+        presence.gossip(ReplicatedLogStub.create(datagram -> other.onGossip("m1", datagram)));
+
+        assertEquals(
+                new NodePresenceTracker.LastHeartbeat(now.minusSeconds(1), first, "m1", "192.0.2.7", heartbeat(7)),
+                other.last(NODE).orElseThrow());
+    }
+
+    @Test
+    void newManagerWaitsBeforeMarkingNodesOffline() {
+        assertEquals(Status.SUSPECT, presence.status(NODE));
+        now = now.plus(Timing.OFFLINE_AFTER).minusMillis(1);
+        assertEquals(Status.SUSPECT, presence.status(NODE));
+        now = now.plusMillis(1);
+        assertEquals(Status.OFFLINE, presence.status(NODE));
+    }
+
+    @Test
+    void gossipPreservesHeartbeatAge() {
+        NodePresenceTracker other = new NodePresenceTracker(clock);
+        byte[][] sent = new byte[1][];
+        presence.recordHeartbeat(NODE, "192.0.2.7", heartbeat(7));
+        now = now.plusSeconds(2);
+        presence.gossip(ReplicatedLogStub.create(datagram -> sent[0] = datagram));
+        other.onGossip("m1", sent[0]);
+        assertEquals(now.minusSeconds(2), other.last(NODE).orElseThrow().at());
+        assertEquals(new Revision(7), other.last(NODE).orElseThrow().heartbeat().settled());
+        assertEquals("192.0.2.7", other.last(NODE).orElseThrow().from());
+    }
+
+    @Test
+    void olderGossipDoesNotReplaceNewerHeartbeat() {
+        NodePresenceTracker other = new NodePresenceTracker(clock);
+        byte[][] sent = new byte[1][];
+        presence.recordHeartbeat(NODE, heartbeat(1));
+        now = now.plus(Duration.ofSeconds(3));
+        presence.gossip(ReplicatedLogStub.create(datagram -> sent[0] = datagram));
+        other.recordHeartbeat(NODE, heartbeat(2));
+        other.onGossip("m1", sent[0]);
+        assertEquals(new Revision(2), other.last(NODE).orElseThrow().heartbeat().settled());
+    }
+
+    @Test
+    void dropsMalformedDatagram() {
+        presence.onGossip("m1", new byte[] {1, 2, 3});
+        assertTrue(presence.last(NODE).isEmpty());
+    }
+
+    /** A pair of managers with a clock skew of one hour. They exchange heartbeats. */
+    private final class SkewedManagers {
+        private final NodePresenceTracker sender = presence;
+        private final NodePresenceTracker receiver = new NodePresenceTracker(() -> now.plusSeconds(3600));
+
+        void gossip() {
+            sender.gossip(ReplicatedLogStub.create(datagram -> receiver.onGossip("m1", datagram)));
+        }
+    }
+
+    @Test
+    void detectsDisconnectWithinFifteenSecondsDespiteClockSkew() {
+        SkewedManagers managers = new SkewedManagers();
+        presence.recordHeartbeat(NODE, heartbeat(1));
+        Instant disconnectedAt = now;
+        managers.gossip();
+        assertEquals(Status.ONLINE, managers.receiver.status(NODE));
+        while (managers.receiver.status(NODE) != Status.OFFLINE) {
+            now = now.plusMillis(250);
+            managers.gossip();
+            assertTrue(now.isBefore(disconnectedAt.plusSeconds(15)), "node must be offline within 15 s");
+        }
+        assertEquals(Status.OFFLINE, presence.status(NODE));
+        assertEquals("m1", managers.receiver.last(NODE).orElseThrow().by());
+    }
+
+    private static Heartbeat idleHeartbeat() {
+        return new Heartbeat(1, Revision.ZERO, Revision.ZERO, "0", "kernel", 0, null, null, null, null, null, List.of())
+                .withOnDemand(true);
+    }
+
+    /**
+     * Returns after how many seconds a second manager reports a node offline.
+     *
+     * @param firstManager runs once per second, and returns whether the gossip of {@link #presence} is delivered
+     */
+    private int secondsUntilOffline(Heartbeat last, String firstManagerId, IntPredicate firstManager) {
+        NodePresenceTracker second = new NodePresenceTracker(clock);
+        // A newly started manager would keep requesting the full table.
+        now = now.plus(Timing.OFFLINE_AFTER);
+        presence.recordHeartbeat(NODE, last);
+        for (int seconds = 0; seconds < 60; seconds++) {
+            boolean delivered = firstManager.test(seconds);
+            presence.gossip(ReplicatedLogStub.create(datagram -> {
+                if (delivered) {
+                    second.onGossip(firstManagerId, datagram);
+                }
+            }));
+            second.retain(node -> true);
+            if (second.status(NODE) == Status.OFFLINE) {
+                return seconds;
+            }
+            assertEquals(seconds < 11 ? Status.ONLINE : Status.SUSPECT, second.status(NODE));
+            now = now.plusSeconds(1);
+        }
+        throw new AssertionError("the node never went offline");
+    }
+
+    @Test
+    void idleNodeGoesOfflineOnTimeWhileItsManagerRuns() {
+        assertEquals(14, secondsUntilOffline(idleHeartbeat(), "m1", seconds -> true));
+    }
+
+    @Test
+    void idleNodeGetsAnotherProbeIntervalWhenAManagerIsLost() {
+        assertEquals(22, secondsUntilOffline(idleHeartbeat(), "m1", seconds -> seconds < 8));
+    }
+
+    @Test
+    void idleNodeGetsAnotherProbeIntervalWhenOneProbeResultIsLost() {
+        IntPredicate losesResult = seconds -> {
+            if (seconds == 8) {
+                presence.confirmAlive(NODE, Duration.ZERO);
+            }
+            presence.recordHeartbeat(NodeId.of(2), heartbeat(1));
+            return seconds != 8 && seconds < 16;
+        };
+        assertEquals(22, secondsUntilOffline(idleHeartbeat(), "m1", losesResult));
+    }
+
+    @Test
+    void lostManagerExtendsNeitherItsOwnDeadlineNorThatOfAnActiveNode() {
+        assertEquals(14, secondsUntilOffline(idleHeartbeat(), NODE.text(), seconds -> seconds < 8));
+        assertEquals(14, secondsUntilOffline(heartbeat(1), "m1", seconds -> seconds < 8));
+    }
+
+    @Test
+    void restartedManagerDoesNotConfirmEarlierSilence() {
+        presence.recordHeartbeat(NODE, idleHeartbeat());
+        now = now.plusSeconds(10);
+        NodePresenceTracker restarted = new NodePresenceTracker(clock);
+        presence.gossip(ReplicatedLogStub.create(datagram -> restarted.onGossip("m2", datagram)));
+        now = now.plusSeconds(2);
+        presence.gossip(ReplicatedLogStub.create(datagram -> restarted.onGossip("m2", datagram)));
+        restarted.gossip(ReplicatedLogStub.create(datagram -> presence.onGossip("m1", datagram)));
+        presence.onGossip("m1", "{\"heartbeats\":[]}".getBytes(StandardCharsets.UTF_8));
+        now = now.plusSeconds(2);
+        assertEquals(Status.SUSPECT, presence.status(NODE));
+        assertEquals(Status.SUSPECT, restarted.status(NODE));
+    }
+
+    @Test
+    void managerThatWasLostEarlierDoesNotExtendDeadlines() {
+        presence.onGossip("m1", "{\"heartbeats\":[]}".getBytes(StandardCharsets.UTF_8));
+        now = now.plus(Timing.OFFLINE_AFTER);
+        presence.recordHeartbeat(NODE, idleHeartbeat());
+        now = now.plus(Timing.OFFLINE_AFTER);
+        assertEquals(Status.OFFLINE, presence.status(NODE));
+        presence.onGossip("m1", "{\"heartbeats\":[]}".getBytes(StandardCharsets.UTF_8));
+        assertEquals(Status.OFFLINE, presence.status(NODE), "the manager's return must not revive the node");
+    }
+
+    @Test
+    void reportOfAnEarlierSilenceConfirmsNothing() {
+        NodePresenceTracker other = new NodePresenceTracker(clock);
+        now = now.plus(Timing.OFFLINE_AFTER);
+        presence.recordHeartbeat(NODE, idleHeartbeat());
+        Runnable gossip = () -> presence.gossip(ReplicatedLogStub.create(datagram -> other.onGossip("m1", datagram)));
+        gossip.run();
+        now = now.plusSeconds(11);
+        gossip.run();
+        presence.confirmAlive(NODE, Duration.ofSeconds(3));
+        gossip.run();
+        now = now.plusSeconds(11);
+        assertEquals(Status.SUSPECT, other.status(NODE));
+    }
+
+    @Test
+    void restartedManagerReceivesFullTable() {
+        presence.recordHeartbeat(NODE, heartbeat(1));
+        now = now.plusSeconds(3);
+        presence.recordHeartbeat(NODE, heartbeat(2));
+        Instant last = now;
+        presence.gossip(ReplicatedLogStub.create(datagram -> {}));
+        now = now.plusSeconds(60);
+        NodePresenceTracker restarted = new NodePresenceTracker(clock);
+        assertEquals(Status.SUSPECT, restarted.status(NODE));
+
+        restarted.gossip(ReplicatedLogStub.create(datagram -> presence.onGossip("m2", datagram)));
+        presence.gossip(ReplicatedLogStub.create(datagram -> restarted.onGossip("m1", datagram)));
+
+        NodePresenceTracker.LastHeartbeat lastHeartbeat = restarted.last(NODE).orElseThrow();
+        assertEquals(last, lastHeartbeat.at());
+        assertEquals(last.minusSeconds(3), lastHeartbeat.since());
+        assertEquals(Status.OFFLINE, restarted.status(NODE));
+    }
+
+    @Test
+    void onlinePeriodContinuesAcrossManagers() {
+        NodePresenceTracker other = new NodePresenceTracker(clock);
+        Instant start = now;
+        presence.recordHeartbeat(NODE, heartbeat(1));
+        presence.gossip(ReplicatedLogStub.create(datagram -> other.onGossip("m1", datagram)));
+        now = now.plus(Timing.OFFLINE_AFTER);
+        other.recordHeartbeat(NODE, heartbeat(1));
+        assertEquals(start, other.last(NODE).orElseThrow().since());
+        assertEquals(null, other.last(NODE).orElseThrow().by());
+        now = now.plus(Timing.OFFLINE_AFTER).plusMillis(1);
+        other.recordHeartbeat(NODE, heartbeat(1));
+        assertEquals(now, other.last(NODE).orElseThrow().since(), "an offline gap must start a new online period");
+    }
+
+    @Test
+    void newNodeIsNotImmediatelyOffline() {
+        now = now.plusSeconds(3600);
+        assertEquals(Status.SUSPECT, presence.status(NODE));
+        now = now.plus(Timing.OFFLINE_AFTER);
+        assertEquals(Status.OFFLINE, presence.status(NODE));
+        presence.retain(node -> false);
+        assertEquals(Status.SUSPECT, presence.status(NODE), "a new node with the same ID must start as suspect");
+    }
+}

@@ -1,0 +1,168 @@
+package io.wgfabric.core.internal.presence;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.protocol.internal.Timing;
+import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
+import io.wgfabric.protocol.internal.crypto.KeyPairs;
+import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.NetmapSigner;
+import io.wgfabric.protocol.internal.netmap.NetmapWithDigest;
+import io.wgfabric.protocol.internal.netmap.PublishedNetmap;
+import io.wgfabric.protocol.internal.wire.Heartbeat;
+import java.security.KeyPair;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+class OutdatedNetmapDetectorTest {
+    private static final ClusterId CLUSTER = ClusterId.of(1);
+    private static final NodeId NODE = NodeId.of(5);
+    private static final Instant START = Instant.parse("2026-03-01T12:00:00Z");
+
+    private final NetmapSigner signer = signer();
+    private final OutdatedNetmapDetector detector = new OutdatedNetmapDetector();
+    private PublishedNetmap published = PublishedNetmap.of(netmap(1), signer);
+    private Instant now = START;
+    private long stateRevision = 1;
+
+    private static NetmapSigner signer() {
+        CertificateAuthority ca = CertificateAuthority.create(CLUSTER, KeyPairs.generateP256(), START);
+        KeyPair keyPair = KeyPairs.generateEd25519();
+        return new NetmapSigner(
+                keyPair.getPrivate(), ca.issueNetmapSigner(CLUSTER, 1, keyPair.getPublic(), START), ca.certificate());
+    }
+
+    private static Netmap netmap(long revision) {
+        Prefix pool = Prefix.parse("10." + revision + ".0.0/16");
+        return new Netmap(CLUSTER, 1, new Revision(revision), 1420, List.of(pool), List.of());
+    }
+
+    private static Bytes digest(long revision) {
+        return NetmapWithDigest.of(netmap(revision)).digest();
+    }
+
+    private void change(long revision) {
+        published = published.next(netmap(revision), signer);
+        stateRevision = revision;
+    }
+
+    private void sendHeartbeats(long applied, @Nullable Bytes digest, boolean direct, Duration period) {
+        Revision revision = new Revision(applied);
+        Heartbeat heartbeat = new Heartbeat(1, revision, revision, "1", "test", 0, null, null, digest, 0L, null, null);
+        Instant end = now.plus(period);
+        while (now.isBefore(end)) {
+            detector.onHeartbeat(
+                    NODE, heartbeat, direct, published, new StateVersion(1, new Revision(stateRevision)), now);
+            now = now.plus(Timing.HEARTBEAT_INTERVAL);
+        }
+    }
+
+    private void sendHeartbeats(long applied, @Nullable Bytes digest) {
+        sendHeartbeats(applied, digest, true, OutdatedNetmapDetector.GRACE_PERIOD.multipliedBy(3));
+    }
+
+    @Test
+    void matchingNetmapIsNotDrift() {
+        sendHeartbeats(1, digest(1));
+        stateRevision = 4;
+        sendHeartbeats(4, digest(1));
+        assertNull(detector.describe(NODE));
+        assertEquals(0, detector.count());
+    }
+
+    @Test
+    void sameContentAtEarlierRevisionIsNotDrift() {
+        change(7);
+        sendHeartbeats(5, digest(7));
+        assertNull(detector.describe(NODE));
+    }
+
+    @Test
+    void reportsDifferentNetmapAfterGracePeriod() {
+        sendHeartbeats(1, digest(9), true, OutdatedNetmapDetector.GRACE_PERIOD);
+        assertNull(detector.describe(NODE));
+        sendHeartbeats(1, digest(9));
+        assertTrue(String.valueOf(detector.describe(NODE)).contains("its netmap at revision 1 of epoch 1 differs"));
+        assertEquals(1, detector.count());
+        sendHeartbeats(1, digest(1));
+        assertNull(detector.describe(NODE));
+    }
+
+    @Test
+    void driftExpiresAfterNodeRecoversThroughAnotherManager() {
+        sendHeartbeats(1, digest(9));
+        Duration halfLifetime = OutdatedNetmapDetector.DIRECT_REPORT_LIFETIME.dividedBy(2);
+
+        sendHeartbeats(1, digest(1), false, halfLifetime);
+        assertNotNull(detector.describe(NODE));
+
+        sendHeartbeats(1, digest(1), false, halfLifetime);
+        assertNull(detector.describe(NODE));
+    }
+
+    @Test
+    void reportsStaleNetmapAfterGracePeriod() {
+        sendHeartbeats(1, digest(1));
+        change(2);
+        sendHeartbeats(1, digest(1), true, OutdatedNetmapDetector.GRACE_PERIOD);
+        assertNull(detector.describe(NODE));
+        sendHeartbeats(1, digest(1));
+        assertTrue(
+                String.valueOf(detector.describe(NODE)).contains("should be at revision 2"), detector.describe(NODE));
+    }
+
+    @Test
+    void slightLagDuringFrequentChangesIsNotDrift() {
+        for (int revision = 2; revision < 60; revision++) {
+            change(revision);
+            sendHeartbeats(revision - 1, digest(revision - 1), true, Timing.HEARTBEAT_INTERVAL);
+        }
+        assertNull(detector.describe(NODE));
+        assertEquals(0, detector.count());
+    }
+
+    @Test
+    void ignoresUnknownRevisionsAndMissingDigests() {
+        sendHeartbeats(7, digest(9));
+        assertNull(detector.describe(NODE));
+        sendHeartbeats(1, null);
+        assertNull(detector.describe(NODE));
+    }
+
+    @Test
+    void gossipCannotHideDirectlyReportedDrift() {
+        for (int i = 0; i < 20; i++) {
+            sendHeartbeats(1, digest(9), true, Timing.HEARTBEAT_INTERVAL);
+            sendHeartbeats(1, digest(1), false, Timing.HEARTBEAT_INTERVAL);
+        }
+        assertEquals(1, detector.count());
+        assertTrue(String.valueOf(detector.describe(NODE)).contains("differs from this manager's"));
+        detector.retain(id -> false);
+        assertNull(detector.describe(NODE));
+    }
+
+    @Test
+    void countsNetmapsRejectedByNodes() {
+        Revision revision = new Revision(1);
+        for (long total : new long[] {0, 2, 2, 5, 1}) {
+            Heartbeat heartbeat =
+                    new Heartbeat(1, revision, revision, "1", "test", 0, null, null, digest(1), total, null, null);
+            detector.onHeartbeat(NODE, heartbeat, true, published, published.stateVersion(), now);
+            detector.onHeartbeat(NODE, heartbeat, false, published, published.stateVersion(), now);
+        }
+        // The agent's counter resets when it restarts.
+        assertEquals(6, detector.rejectedCount());
+    }
+}

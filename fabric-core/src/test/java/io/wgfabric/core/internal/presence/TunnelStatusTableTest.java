@@ -1,0 +1,186 @@
+package io.wgfabric.core.internal.presence;
+
+import static io.wgfabric.api.node.TunnelStatus.direct;
+import static io.wgfabric.api.node.TunnelStatus.viaHub;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.node.TunnelStatus;
+import io.wgfabric.core.internal.log.ReplicatedLog;
+import io.wgfabric.protocol.internal.wire.Heartbeat;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+class TunnelStatusTableTest {
+    private static final NodeId ONE = NodeId.of(1);
+    private static final NodeId TWO = NodeId.of(2);
+    private static final NodeId HUB = NodeId.of(9);
+
+    private Instant now = Instant.parse("2026-01-01T00:00:00Z");
+    private final TunnelStatusTable table = new TunnelStatusTable(now);
+
+    private static Heartbeat heartbeat(TunnelStatus... pairs) {
+        return new Heartbeat(
+                1, new Revision(1), new Revision(1), "1", "test", 0, null, null, null, null, null, List.of(pairs));
+    }
+
+    private void report(NodeId node, TunnelStatus... reports) {
+        table.record(node, now, List.of(reports), id -> true);
+    }
+
+    @Test
+    void mergesPartialReportsAndAgesHandshakes() {
+        report(ONE, direct(TWO, 10L), viaHub(NodeId.of(3), HUB));
+        now = now.plusSeconds(3);
+        report(ONE, direct(NodeId.of(4), null));
+        now = now.plusSeconds(2);
+
+        assertEquals(
+                List.of(direct(TWO, 15L), viaHub(NodeId.of(3), HUB), direct(NodeId.of(4), null)),
+                table.reportsOf(ONE, now));
+        assertEquals(List.of(), table.reportsOf(TWO, now), "a peer that sent no reports must have none");
+    }
+
+    @Test
+    void newerReportWinsRegardlessOfArrivalOrder() {
+        Instant before = now;
+        now = now.plusSeconds(6);
+        report(ONE, viaHub(TWO, HUB));
+        table.record(ONE, before, List.of(direct(TWO, 1L)), id -> true);
+
+        assertEquals(List.of(viaHub(TWO, HUB)), table.reportsOf(ONE, now));
+    }
+
+    @Test
+    void expiresPairThatIsNoLongerReported() {
+        report(ONE, direct(TWO, 1L), direct(HUB, 1L));
+        Instant muchLater = now.plusSeconds(600);
+        assertEquals(2, table.reportsOf(ONE, muchLater).size(), "a silent node's last reports must be retained");
+        now = now.plusSeconds(600);
+        report(ONE, direct(HUB, 1L));
+
+        assertEquals(List.of(direct(HUB, 1L)), table.reportsOf(ONE, now));
+    }
+
+    @Test
+    void ignoresReportsAboutUnknownNodes() {
+        List<TunnelStatus> reports = List.of(direct(TWO, 1L), viaHub(HUB, TWO), direct(HUB, 2L));
+        table.record(ONE, now, reports, HUB::equals);
+
+        assertEquals(List.of(direct(HUB, 2L)), table.reportsOf(ONE, now));
+    }
+
+    @Test
+    void reusedIndexDoesNotInheritReports() {
+        report(ONE, direct(TWO, 1L), viaHub(HUB, TWO));
+        report(TWO, direct(ONE, 1L));
+        table.retain(node -> !node.equals(TWO));
+        NodeId next = NodeId.of(5);
+        report(next);
+
+        assertEquals(List.of(), table.reportsOf(ONE, now));
+        assertEquals(List.of(), table.reportsOf(TWO, now));
+        assertEquals(List.of(), table.reportsOf(next, now));
+        report(ONE, direct(next, 4L));
+        assertEquals(List.of(direct(next, 4L)), table.reportsOf(ONE, now));
+    }
+
+    @Test
+    void ignoresNodesBeyondCapacity() {
+        for (long number = 0; number <= TunnelStatusTable.MAX_NODES; number++) {
+            report(NodeId.of(number), direct(NodeId.of(number + 1), 1L));
+        }
+        assertEquals(
+                1,
+                table.reportsOf(NodeId.of(TunnelStatusTable.MAX_NODES - 2), now).size());
+        assertEquals(
+                0, table.reportsOf(NodeId.of(TunnelStatusTable.MAX_NODES), now).size());
+    }
+
+    @Test
+    void gossipsPairReportsToOtherManagers() {
+        NodePresenceTracker sender = new NodePresenceTracker(() -> now);
+        NodePresenceTracker receiver = new NodePresenceTracker(() -> now.plusSeconds(3_600));
+        List<byte[]> sent = new ArrayList<>();
+        ReplicatedLog log = ReplicatedLogStub.create(sent::add);
+        sender.recordHeartbeat(TWO, heartbeat());
+        sender.recordHeartbeat(ONE, heartbeat(direct(TWO, 7L), direct(NodeId.of(77), 7L)));
+        now = now.plusSeconds(2);
+        sender.gossip(log);
+        sent.forEach(datagram -> receiver.onGossip("m1", datagram));
+
+        assertEquals(List.of(direct(TWO, 9L)), sender.pairs(ONE));
+        assertEquals(sender.pairs(ONE), receiver.pairs(ONE));
+        sent.clear();
+        sender.gossip(log);
+        assertTrue(
+                sent.stream()
+                        .noneMatch(datagram ->
+                                PresenceGossip.decode(datagram).orElseThrow() instanceof PresenceGossip.TunnelReports),
+                "pair reports must be gossiped only once");
+        sender.retain(node -> false);
+        assertEquals(List.of(), sender.pairs(ONE));
+    }
+
+    @Test
+    void gossipForThousandNodesFitsDatagramLimit() {
+        NodePresenceTracker sender = new NodePresenceTracker(() -> now);
+        TunnelStatus[] maxReports = LongStream.range(0, Heartbeat.MAX_PAIRS)
+                .mapToObj(number -> viaHub(NodeId.of(number), NodeId.of(1_000)))
+                .toArray(TunnelStatus[]::new);
+        LongStream.range(1_000, 2_000)
+                .forEach(number -> sender.recordHeartbeat(NodeId.of(number), heartbeat(maxReports)));
+        List<byte[]> sent = new ArrayList<>();
+        sender.gossip(ReplicatedLogStub.create(sent::add));
+
+        assertTrue(sent.stream().allMatch(datagram -> datagram.length <= ReplicatedLog.MAX_DATAGRAM_BYTES));
+        assertEquals(
+                2,
+                sent.stream()
+                        .filter(datagram ->
+                                PresenceGossip.decode(datagram).orElseThrow() instanceof PresenceGossip.TunnelReports)
+                        .count());
+    }
+
+    @Test
+    void dropsMalformedPairDatagram() {
+        NodePresenceTracker presence = new NodePresenceTracker(() -> now);
+        for (String text : List.of("{", "{}", "{\"tunnels\":null}", "{\"tunnels\":[{\"node\":\"n-0000000000001\"}]}")) {
+            presence.onGossip("m1", text.getBytes(java.nio.charset.StandardCharsets.UTF_8));
+        }
+        assertEquals(List.of(), presence.pairs(ONE));
+    }
+
+    @Test
+    void otherManagersLearnThatPairWentIdleWithoutExtraDatagram() {
+        NodePresenceTracker sender = new NodePresenceTracker(() -> now);
+        NodePresenceTracker receiver = new NodePresenceTracker(() -> now);
+        TunnelStatus relayed = TunnelStatus.relayed(TWO, TWO, TunnelStatus.Transport.TLS);
+        sender.recordHeartbeat(TWO, heartbeat());
+        sender.recordHeartbeat(ONE, heartbeat(relayed).withOnDemand(true));
+        sender.gossip(ReplicatedLogStub.create(datagram -> receiver.onGossip("m1", datagram)));
+        assertEquals(List.of(relayed), receiver.pairs(ONE));
+
+        now = now.plusSeconds(5);
+        sender.recordHeartbeat(ONE, heartbeat().withOnDemand(true));
+        sender.gossip(ReplicatedLogStub.create(datagram -> {
+            assertInstanceOf(
+                    PresenceGossip.Heartbeats.class,
+                    PresenceGossip.decode(datagram).orElseThrow());
+            receiver.onGossip("m1", datagram);
+        }));
+        assertEquals(List.of(), receiver.pairs(ONE));
+    }
+
+    @Test
+    void expiredSessionIsUnreachable() {
+        report(ONE, direct(TWO, 181L));
+        assertEquals(List.of(TunnelStatus.unreachable(TWO)), table.reportsOf(ONE, now));
+    }
+}

@@ -1,0 +1,55 @@
+package io.wgfabric.core.internal.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.core.internal.codec.StateCodec;
+import io.wgfabric.core.internal.state.model.FabricState;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Runs the simulation for many seeds. {@code -Dfabric.simulation.seeds=N} runs more of them, and {@code
+ * -Dfabric.simulation.seed=N} starts at the seed that a failure has reported.
+ */
+class SimulationTest {
+    private static final long FIRST_SEED = Long.getLong("fabric.simulation.seed", 0);
+    private static final long DEFAULT_SEEDS = 60;
+    private static final long SEEDS = Math.max(DEFAULT_SEEDS, Long.getLong("fabric.simulation.seeds", 0));
+
+    /** The outcomes that the runs must reach. The invariants would also hold if every command were rejected. */
+    private static final Set<String> REQUIRED_OUTCOMES = Set.of(
+            "join-node accepted",
+            "join-node token-expired",
+            "join-node token-used-up",
+            "remove-node accepted",
+            "quarantine-node accepted",
+            "release-node accepted",
+            "end-quarantine node-wrong-state",
+            "publish-key accepted",
+            "advance-rotation accepted");
+
+    @Test
+    void invariantsHoldAndClusterConvergesForAllSeeds() {
+        Set<String> missing = new TreeSet<>(REQUIRED_OUTCOMES);
+        for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
+            FabricState state = Simulation.run(seed);
+            Stream.of(state.audit(), state.routineAudit())
+                    .flatMap(chain -> chain.entries().values().stream())
+                    .forEach(entry -> missing.remove(entry.action() + " " + entry.outcome()));
+        }
+        assertEquals(Set.of(), missing, "outcomes that no run reached");
+    }
+
+    /** The digest covers the whole run, because the state contains an audit entry for each request. */
+    @Test
+    void sameSeedProducesSameState() {
+        Bytes digest = StateCodec.digest(Simulation.run(1));
+
+        assertEquals(digest, StateCodec.digest(Simulation.run(1)));
+        assertNotEquals(digest, StateCodec.digest(Simulation.run(2)));
+    }
+}

@@ -1,0 +1,178 @@
+package io.wgfabric.core.internal.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.AuditEntry;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandOutcome;
+import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.Token;
+import io.wgfabric.core.internal.codec.StateCodec;
+import io.wgfabric.core.internal.state.FabricStateMachine.ApplyResult;
+import io.wgfabric.core.internal.state.InternalCommand;
+import io.wgfabric.core.internal.state.model.AuditLogHashChain;
+import io.wgfabric.core.internal.state.model.CommandEnvelope;
+import io.wgfabric.core.internal.state.model.FabricState;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+
+/**
+ * Checks the invariants of the replicated state machine. It applies each committed command to a reference replica that
+ * never restarts, checks the transition, and compares the managers' replicas with that reference.
+ */
+final class StateMachineInvariantChecker {
+    /** How often, in log entries, a replica's full state is compared. In between, only its audit hashes are. */
+    private static final int FULL_COMPARE_INTERVAL = 32;
+
+    /** A token or quarantine lifetime that is longer than any run. */
+    private static final Duration LONG_TTL = Duration.ofHours(1);
+
+    private record RequestKey(Actor.Kind kind, String actor, RequestId request) {
+        RequestKey(Actor actor, RequestId request) {
+            this(actor.kind(), actor.id(), request);
+        }
+    }
+
+    private final List<FabricState> stateByRevision = new ArrayList<>(List.of(FabricState.empty()));
+
+    /** The reference replica's result for each log entry. The entry with log index 1 comes first. */
+    private final List<ApplyResult> results = new ArrayList<>();
+
+    private final Map<RequestKey, CommandOutcome> outcomes = new HashMap<>();
+    private final Map<TokenId, Integer> joinCounts = new HashMap<>();
+    private final Set<TokenId> longLivedTokens = new HashSet<>();
+
+    FabricState latestState() {
+        return stateByRevision.get(stateByRevision.size() - 1);
+    }
+
+    FabricState stateAt(Revision revision) {
+        return stateByRevision.get((int) revision.number());
+    }
+
+    /** Applies a log entry to the reference replica. A retry must change nothing and repeat the first outcome. */
+    void checkCommitted(SimulatedCluster.LogEntry entry, Instant trueTime) {
+        CommandEnvelope envelope = entry.envelope();
+        FabricState before = latestState();
+        ApplyResult result = entry.applyTo(before);
+        FabricState after = result.state();
+        results.add(result);
+        CommandOutcome original =
+                outcomes.putIfAbsent(new RequestKey(envelope.actor(), envelope.request()), result.outcome());
+        if (original != null) {
+            assertTrue(after.equals(before), "request " + envelope.request() + " was applied twice");
+            assertEquals(original, result.outcome(), "retry had a different outcome");
+            return;
+        }
+        assertEquals(stateByRevision.size(), after.revision().number(), "revisions are not consecutive");
+        stateByRevision.add(after);
+        checkAuditChain(before, after);
+        assertFalse(after.time().isAfter(trueTime), "cluster time " + after.time() + " is ahead of " + trueTime);
+        checkNoEarlyExpiry(envelope.command(), result.outcome());
+        if (result.outcome() instanceof CommandOutcome.Accepted
+                && envelope.command() instanceof InternalCommand.JoinNode join) {
+            checkTokenUses(Objects.requireNonNull(join.token()), after);
+            checkUniqueAddresses(after);
+        }
+    }
+
+    /** Checks that a command added exactly one entry to one of the two audit logs, and that its hash is valid. */
+    private static void checkAuditChain(FabricState before, FabricState after) {
+        boolean routine = after.routineAudit().count() > before.routineAudit().count();
+        AuditLogHashChain oldChain = routine ? before.routineAudit() : before.audit();
+        AuditLogHashChain newChain = routine ? after.routineAudit() : after.audit();
+        AuditEntry entry = newChain.entries().lastEntry().getValue();
+        assertTrue(
+                newChain.count() == oldChain.count() + 1
+                        && auditCount(after) == auditCount(before) + 1
+                        && AuditLogHashChain.verify(oldChain.lastHash(), entry)
+                        && entry.hash().equals(newChain.lastHash()),
+                "audit chain is broken at entry " + entry.number());
+    }
+
+    private static long auditCount(FabricState state) {
+        return state.audit().count() + state.routineAudit().count();
+    }
+
+    /** Checks that nothing with a lifetime of hours expires, however wrong one manager's clock is. */
+    private void checkNoEarlyExpiry(Command command, CommandOutcome outcome) {
+        if (outcome instanceof CommandOutcome.Rejected rejected) {
+            if (command instanceof InternalCommand.JoinNode join
+                    && rejected.rejection().reason() == CommandRejection.Reason.TOKEN_EXPIRED) {
+                assertFalse(longLivedTokens.contains(join.token()), "token expired early: " + join.token());
+            }
+        } else if (command instanceof InternalCommand.CreateToken create
+                && create.ttl().compareTo(LONG_TTL) >= 0) {
+            longLivedTokens.add(create.token());
+        } else {
+            assertFalse(command instanceof InternalCommand.EndQuarantine, () -> "quarantine ended early: " + command);
+        }
+    }
+
+    private void checkTokenUses(TokenId id, FabricState state) {
+        int joins = joinCounts.merge(id, 1, Integer::sum);
+        Token token = state.tokens().get(id);
+        assertTrue(
+                token != null && (token.uses() == 0 || joins <= token.uses()),
+                () -> "token exceeded its use limit with " + joins + " joins: " + token);
+    }
+
+    private static void checkUniqueAddresses(FabricState state) {
+        Set<Address> addresses = new HashSet<>();
+        for (Node node : state.nodes().values()) {
+            for (Address address : node.addresses()) {
+                assertTrue(addresses.add(address), () -> "address " + address + " is assigned to two nodes");
+            }
+        }
+    }
+
+    /** Checks that a manager got the same result for a log entry as the reference replica. */
+    void checkApplied(String manager, int index, ApplyResult result) {
+        ApplyResult expected = results.get(index - 1);
+        assertTrue(
+                expected.outcome().equals(result.outcome())
+                        && auditHashes(expected.state()).equals(auditHashes(result.state()))
+                        && (index % FULL_COMPARE_INTERVAL != 0
+                                || expected.state().equals(result.state())),
+                () -> manager + " diverged at log index " + index);
+    }
+
+    private static List<Bytes> auditHashes(FabricState state) {
+        return List.of(state.audit().lastHash(), state.routineAudit().lastHash());
+    }
+
+    void checkRestored(String manager, int index, FabricState state) {
+        FabricState expected =
+                index == 0 ? FabricState.empty() : results.get(index - 1).state();
+        assertTrue(expected.equals(state), manager + " restored a different state from the snapshot at index " + index);
+    }
+
+    /** Checks that a client's response is the outcome of the first log entry with its request ID. */
+    void checkResponse(Actor actor, RequestId request, CommandOutcome response) {
+        assertEquals(
+                outcomes.get(new RequestKey(actor, request)), response, "response differs from the committed outcome");
+    }
+
+    void checkFinalStates(List<SimulatedManager> managers) {
+        Bytes expected = StateCodec.digest(latestState());
+        for (SimulatedManager manager : managers) {
+            assertEquals(expected, StateCodec.digest(manager.state()), manager.id() + " has a different state digest");
+        }
+    }
+}

@@ -1,0 +1,243 @@
+package io.wgfabric.core.internal.state;
+
+import static io.wgfabric.core.internal.state.TestStateMachine.ADMIN;
+import static io.wgfabric.core.internal.state.TestStateMachine.SYSTEM;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.AgentlessDeviceSpec;
+import io.wgfabric.api.node.GatewaySettings;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.internal.codec.StateCodec;
+import io.wgfabric.core.internal.state.model.FabricState;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class AgentlessDeviceHandlerTest {
+    private static final Bytes SEALED = Bytes.parseHex("01");
+    private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24", "fd00::/64");
+    private final int sealingGeneration = machine.state.keyring().sealing().generation();
+
+    @BeforeEach
+    void setUp() {
+        machine.joinManager(machine.token(1, NodeRole.MGMT, 1), 1).orThrow();
+        machine.commit(setGateways(100, 51_822));
+    }
+
+    private Command setGateways(int key, int port, AgentlessDeviceSpec... devices) {
+        boolean isImport = devices.length > 0;
+        List<Address> addresses = isImport ? List.of(Address.parse("10.8.0.1")) : List.of();
+        List<Prefix> pools = isImport ? List.of(Prefix.parse("10.8.0.0/24")) : List.of();
+        GatewaySettings settings = new GatewaySettings(TestStateMachine.key(key), "vpn", port, addresses);
+        return new InternalCommand.SetGateways(
+                settings, List.of(NodeId.of(1)), sealingGeneration, SEALED, pools, List.of(devices));
+    }
+
+    private static AgentlessDeviceSpec device(int number, String... addressesAndRoutes) {
+        return new AgentlessDeviceSpec(
+                NodeId.of(number),
+                new NodeName("d" + number),
+                TestStateMachine.key(number),
+                Stream.of(addressesAndRoutes)
+                        .filter(text -> !text.contains("/"))
+                        .map(Address::parse)
+                        .toList(),
+                new TreeSet<>(List.of("requested")),
+                Stream.of(addressesAndRoutes)
+                        .filter(text -> text.contains("/"))
+                        .map(Prefix::parse)
+                        .toList(),
+                false,
+                Duration.ofDays(1),
+                SEALED);
+    }
+
+    private Command add(AgentlessDeviceSpec device) {
+        return add(null, device);
+    }
+
+    private Command add(@Nullable TokenId token, AgentlessDeviceSpec device) {
+        return new InternalCommand.AddDevice(token, device, sealingGeneration);
+    }
+
+    private void assertRejected(Reason reason, Actor actor, Command command) {
+        FabricState before = machine.state;
+        assertEquals(reason, TestStateMachine.reasonOf(machine.apply(actor, command)));
+        assertEquals(before, ClusterStateFixtures.withoutBookkeeping(machine.state, before));
+    }
+
+    @Test
+    void deviceGetsAddressPerFamilyAndRemovalDeletesItsPsk() {
+        machine.commit(ADMIN, add(device(2)));
+        assertEquals("[10.0.0.3, fd00::2]", machine.node(2).addresses().toString());
+        assertTrue(machine.state.keyring().secrets().containsKey(AgentlessDeviceHandler.pskSecretName(NodeId.of(2))));
+        assertRejected(Reason.INVALID, ADMIN, new Command.RotateNodeKey(NodeId.of(2)));
+        machine.commit(ADMIN, new Command.RemoveNode(NodeId.of(2), "lost"));
+        assertEquals(
+                Set.of(AgentlessDeviceHandler.GATEWAY_KEY_NAME),
+                machine.state.keyring().secrets().keySet());
+    }
+
+    @Test
+    void renewalCountsFromNowAndCanRemoveTheExpiry() {
+        machine.commit(ADMIN, add(device(2)));
+        machine.now = machine.now.plusMillis(3_600_123);
+
+        machine.commit(ADMIN, new Command.RenewDevice(NodeId.of(2), Duration.ofDays(7)));
+        assertEquals(machine.now.plus(Duration.ofDays(7)), machine.node(2).expires());
+        assertEquals(machine.state, StateCodec.decodeState(StateCodec.encode(machine.state)));
+
+        machine.commit(ADMIN, new Command.RenewDevice(NodeId.of(2), null));
+        assertNull(machine.node(2).expires());
+    }
+
+    @Test
+    void renewalRequiresUnexpiredDeviceAndBoundedLifetime() {
+        machine.commit(ADMIN, add(device(2)));
+        assertRejected(Reason.INVALID, ADMIN, new Command.RenewDevice(NodeId.of(1), Duration.ofDays(1)));
+        assertRejected(Reason.INVALID, ADMIN, new Command.RenewDevice(NodeId.of(2), Duration.ZERO));
+        assertRejected(
+                Reason.INVALID, ADMIN, new Command.RenewDevice(NodeId.of(2), Duration.ofSeconds(Long.MAX_VALUE)));
+        machine.now = machine.now.plus(Duration.ofDays(1));
+        machine.assertRejects(Reason.NODE_WRONG_STATE, ADMIN, new Command.RenewDevice(NodeId.of(2), null));
+    }
+
+    @Test
+    void gatewayCannotMoveItsOwnInterfacesToTheDevicesPort() {
+        Node gateway = machine.node(1);
+        IntFunction<Command> moveTo = port -> new InternalCommand.UpdateNode(
+                gateway.id(), new NodeEndpoints(gateway.endpoints().addresses(), port, port + 1), gateway.services());
+        machine.assertRejects(Reason.INVALID, SYSTEM, moveTo.apply(51_821));
+        machine.assertRejects(Reason.INVALID, SYSTEM, moveTo.apply(51_822));
+        machine.commit(moveTo.apply(51_823));
+    }
+
+    @Test
+    void tokenHolderCannotChooseTagsRoutesOrAddresses() {
+        TokenId token = machine.token(2, NodeRole.DEVICE, 1);
+        Actor holder = new Actor(Actor.Kind.TOKEN, token.text(), "");
+        assertRejected(Reason.NOT_ALLOWED, holder, add(device(2)));
+        assertRejected(Reason.NOT_ALLOWED, holder, add(token, device(2, "192.168.7.0/24")));
+        assertRejected(Reason.NOT_ALLOWED, holder, add(token, device(2, "10.0.0.77")));
+        assertRejected(Reason.TOKEN_WRONG_ROLE, holder, TestStateMachine.joinNode(token, 2, NodeRole.PEER));
+        machine.commit(holder, add(token, device(2)));
+        assertEquals(Set.of(), machine.node(2).tags());
+        assertRejected(Reason.TOKEN_USED_UP, holder, add(token, device(3)));
+    }
+
+    @Test
+    void gatewayKeyAddressAndNameCannotBeTaken() {
+        assertRejected(Reason.KEY_TAKEN, ADMIN, add(device(100)));
+        assertRejected(Reason.ADDRESS_TAKEN, ADMIN, add(device(2, "10.0.0.2")));
+        assertRejected(Reason.ADDRESS_TAKEN, ADMIN, new Command.ReleaseAddress(Address.parse("10.0.0.2")));
+        assertRejected(Reason.NAME_TAKEN, ADMIN, new Command.RenameNode(NodeId.of(1), GatewaySettings.RESERVED_NAME));
+        assertRejected(Reason.INVALID, SYSTEM, setGateways(101, 51_822));
+    }
+
+    @Test
+    void importIsAtomicAndNeverDisconnectsExistingDevices() {
+        assertRejected(Reason.INVALID, ADMIN, setGateways(101, 51_820, device(2, "10.8.0.2")));
+        assertRejected(
+                Reason.ADDRESS_TAKEN, ADMIN, setGateways(101, 51_900, device(2, "10.8.0.2"), device(3, "10.8.0.2")));
+        machine.commit(ADMIN, setGateways(101, 51_900, device(2, "10.8.0.2")));
+        assertEquals("[10.8.0.2]", machine.node(2).addresses().toString());
+        assertRejected(Reason.INVALID, ADMIN, setGateways(102, 51_900, device(3, "10.8.0.3")));
+    }
+
+    private Command useGateways(boolean force, int... nodes) {
+        GatewaySettings settings = new GatewaySettings(TestStateMachine.key(100), "vpn", 51_822, List.of());
+        return new InternalCommand.SetGateways(
+                settings,
+                IntStream.of(nodes).mapToObj(NodeId::of).toList(),
+                sealingGeneration,
+                null,
+                List.of(),
+                List.of(),
+                force ? Boolean.TRUE : null);
+    }
+
+    private void addHub(int number, String... routes) {
+        machine.join(machine.token(number, NodeRole.PEER, 1), number).orThrow();
+        List<Prefix> approved = Stream.of(routes).map(Prefix::parse).toList();
+        machine.commit(new InternalCommand.OfferRoutes(
+                NodeId.of(number),
+                Stream.concat(approved.stream(), Stream.of(Prefix.parse("10.0.0.0/24")))
+                        .toList()));
+        machine.commit(new Command.SetHub(NodeId.of(number), true));
+        machine.commit(new Command.ApproveRoutes(NodeId.of(number), approved, false));
+    }
+
+    @Test
+    void everyWayToRemoveAGatewayThatDevicesUseIsRejected() {
+        addHub(5);
+        machine.commit(ADMIN, useGateways(false, 5));
+        machine.commit(ADMIN, add(device(2)));
+        assertRejected(Reason.INVALID, ADMIN, useGateways(false));
+        machine.commit(ADMIN, useGateways(false, 5, 1));
+
+        assertRejected(Reason.INVALID, ADMIN, useGateways(false, 1));
+        assertRejected(Reason.INVALID, ADMIN, new Command.SetHub(NodeId.of(5), false));
+        assertRejected(Reason.INVALID, ADMIN, new Command.RemoveNode(NodeId.of(5), ""));
+        assertEquals(
+                Reason.INVALID,
+                TestStateMachine.reasonOf(
+                        machine.apply(SYSTEM, new InternalCommand.OfferRoutes(NodeId.of(5), List.of()))));
+
+        machine.commit(ADMIN, useGateways(true, 1));
+        machine.commit(ADMIN, new Command.RemoveNode(NodeId.of(5), ""));
+        assertRejected(Reason.INVALID, ADMIN, setGateways(100, 51_900));
+    }
+
+    @Test
+    void newGatewayMustBeAnExitNodeLikeTheOthers() {
+        addHub(5, "0.0.0.0/0", "::/0");
+        addHub(6, "0.0.0.0/0");
+        addHub(7, "0.0.0.0/0", "::/0");
+        machine.commit(ADMIN, useGateways(false, 5));
+        machine.commit(ADMIN, add(device(2)));
+        assertRejected(Reason.INVALID, ADMIN, useGateways(false, 5, 6));
+        machine.commit(ADMIN, useGateways(false, 5, 7));
+    }
+
+    @Test
+    void rejectsOverlappingRoutesOfDifferentSites() {
+        machine.commit(ADMIN, add(device(2, "192.168.7.0/24")));
+        for (String network : List.of("192.168.7.0/24", "192.168.0.0/16", "192.168.7.128/25")) {
+            assertRejected(Reason.ADDRESS_TAKEN, ADMIN, add(device(3, network)));
+        }
+        assertRejected(Reason.INVALID, ADMIN, add(device(3, "0.0.0.0/0")));
+        assertRejected(Reason.INVALID, ADMIN, add(device(3, "10.0.0.0/8")));
+    }
+
+    @Test
+    void snapshotPreservesDevicesGatewaysAndStandbyRoutes() {
+        machine.commit(ADMIN, add(device(2, "192.168.7.0/24")));
+        machine.commit(ADMIN, add(device(3)));
+        machine.commit(
+                ADMIN,
+                new Command.ApproveRoutes(
+                        NodeId.of(3), machine.node(2).routing().approved(), true));
+        assertEquals(List.of(), machine.node(3).routing().activeRoutes());
+        assertEquals(machine.state, StateCodec.decodeState(StateCodec.encode(machine.state)));
+    }
+}

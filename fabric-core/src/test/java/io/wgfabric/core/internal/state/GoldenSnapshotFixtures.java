@@ -1,0 +1,389 @@
+package io.wgfabric.core.internal.state;
+
+import static io.wgfabric.core.internal.codec.GoldenFileFixtures.ENDPOINTS;
+import static io.wgfabric.core.internal.codec.GoldenFileFixtures.KEYS;
+import static io.wgfabric.core.internal.codec.GoldenFileFixtures.LATER;
+import static io.wgfabric.core.internal.codec.GoldenFileFixtures.NODE;
+import static io.wgfabric.core.internal.codec.GoldenFileFixtures.OPERATOR;
+import static io.wgfabric.core.internal.codec.GoldenFileFixtures.SERVICES;
+import static io.wgfabric.core.internal.codec.GoldenFileFixtures.TIME;
+import static io.wgfabric.core.internal.codec.GoldenFileFixtures.TOKEN;
+import static io.wgfabric.core.internal.codec.GoldenFileFixtures.key;
+
+import io.wgfabric.api.AuditEntry;
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.CommandOutcome;
+import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.Event;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.MessageCode;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.DeviceTunnelOptions;
+import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.node.KeyRotation;
+import io.wgfabric.api.node.MeshSettings;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.api.node.NodeRoutingConfig;
+import io.wgfabric.api.node.RemovedNode;
+import io.wgfabric.api.node.Topology;
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.policy.PolicyVersion;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.PresharedKeyState;
+import io.wgfabric.api.security.SealingKeyState;
+import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.api.security.SigningKeyVersions;
+import io.wgfabric.api.security.Token;
+import io.wgfabric.core.internal.codec.GoldenFileFixtures;
+import io.wgfabric.core.internal.state.model.AddressAllocator;
+import io.wgfabric.core.internal.state.model.AuditLogHashChain;
+import io.wgfabric.core.internal.state.model.FabricState;
+import io.wgfabric.core.internal.state.model.IdempotencyTable;
+import io.wgfabric.core.internal.state.model.NodeTable;
+import io.wgfabric.core.internal.state.model.TombstoneTable;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import org.pcollections.TreePMap;
+
+/**
+ * Sample cluster states whose encoded snapshots are compared with the golden files. They are built by hand so that
+ * changes to command handlers cannot affect them.
+ */
+public final class GoldenSnapshotFixtures {
+    private GoldenSnapshotFixtures() {}
+
+    /** Returns the sample cluster states for snapshot format tests. The keys are golden file names. */
+    public static Map<String, FabricState> all() {
+        Map<String, FabricState> states = new TreeMap<>();
+        states.put("state-1", baseState());
+        states.put("state-1-sealing", withRotatedSealingKey());
+        states.put("state-1-membership", withMembershipChanges());
+        states.put("state-1-signing", withSigningKeyRotation());
+        states.put("state-1-routing", withRouting());
+        states.put("state-1-preshared", withPresharedKeys());
+        states.put(
+                "state-1-routine", ClusterStateFixtures.transaction(baseState()).toState(requests(), audit(), audit()));
+        states.put("state-1-policy", withPolicy());
+        states.put("state-1-devices", withDevice(null));
+        states.put("state-1-imported-device", withDevice(new DeviceTunnelOptions(null, 25, null)));
+        states.put("state-1-bypassed", withBypassedHub());
+        FabricState withProvider = ClusterStateFixtures.modify(baseState(), draft -> {
+            draft.cluster = Objects.requireNonNull(draft.cluster).withProvider(GoldenFileFixtures.PROVIDER);
+        });
+        states.put("state-1-provider", withProvider);
+        states.put("state-1-names", withNameOrigins());
+        return states;
+    }
+
+    /** Returns the basic sample cluster state. Its encryption key for secrets has never been rotated. */
+    public static FabricState baseState() {
+        return baseState(SealingKeyState.INITIAL, TreePMap.empty());
+    }
+
+    public static FabricState withRotatedSealingKey() {
+        return baseState(new SealingKeyState(2, TreePMap.singleton(NODE, Bytes.parseHex("01aacc"))), TreePMap.empty());
+    }
+
+    /** Returns a state with a timed quarantine, a token that requires approval, and a removed node. */
+    private static FabricState withMembershipChanges() {
+        FabricState base = baseState();
+        Actor operator = new Actor(Actor.Kind.OPERATOR, OPERATOR.id().text(), "192.0.2.7");
+        Node manager = Objects.requireNonNull(base.nodes().get(NODE));
+        Node quarantined = new Node(
+                manager.id(),
+                manager.name(),
+                manager.tags(),
+                new Node.Enrollment(
+                        manager.role(), manager.addresses(), manager.token(), TIME, true, Duration.ofMinutes(20)),
+                new Node.Status(Node.State.QUARANTINED, TIME, Message.text("lost"), LATER, operator),
+                new Node.KeyState(manager.keys(), null, null),
+                new Node.Connectivity(manager.endpoints(), manager.services(), null));
+        Duration grace = Duration.ofMinutes(20);
+        Token approvalToken = unlimitedToken(6, true, true, grace);
+        Node removed = new Node(
+                NodeId.of(77),
+                new NodeName("gone"),
+                new TreeSet<>(),
+                new Node.Enrollment(NodeRole.PEER, List.of(), TOKEN, TIME, false, null),
+                new Node.Status(Node.State.PENDING, TIME, Message.text("waits for approval"), null, operator),
+                new Node.KeyState(new NodePublicKeys(key(6), key(7)), null, null),
+                new Node.Connectivity(new NodeEndpoints(List.of(), 51820, 51821), null, null));
+        return ClusterStateFixtures.modify(base, draft -> {
+            draft.updateNode(quarantined);
+            draft.tokens = draft.tokens.plus(approvalToken.id(), approvalToken);
+            draft.removedNodes =
+                    TombstoneTable.of(List.of(new RemovedNode(removed, LATER, Message.text("unknown host"), operator)));
+        });
+    }
+
+    /** Returns a state with the hub topology, subnet routes and rotated node keys. */
+    private static FabricState withRouting() {
+        FabricState base = baseState();
+        Node manager = Objects.requireNonNull(base.nodes().get(NODE));
+        List<Prefix> advertised = List.of(Prefix.parse("192.168.7.0/24"), Prefix.parse("0.0.0.0/0"));
+        Node router = manager.withRouting(new NodeRoutingConfig(true, advertised, advertised.subList(0, 1)))
+                .withKeys(manager.keys(), LATER);
+        NodeId peerId = NodeId.of(0x7fff_ffff_ffff_ffffL);
+        Node defaultRouter = Objects.requireNonNull(base.nodes().get(peerId))
+                .withRouting(new NodeRoutingConfig(null, advertised, advertised));
+        Cluster cluster = Objects.requireNonNull(base.cluster())
+                .withMeshSettings(new MeshSettings(Topology.HUB, Duration.ofDays(30)));
+        return with(
+                cluster,
+                base.keyring().secrets(),
+                base.nodes().plus(NODE, router).plus(peerId, defaultRouter));
+    }
+
+    /**
+     * Returns a cluster state during a pre-shared key (PSK) rotation. Only one WireGuard interface uses the new PSK
+     * secret.
+     */
+    private static FabricState withPresharedKeys() {
+        FabricState base = baseState();
+        Node manager = Objects.requireNonNull(base.nodes().get(NODE));
+        NodePublicKeys keys =
+                manager.keys().withKey(InterfaceSlot.SPARE, manager.keys().spare(), 2);
+        return with(
+                Objects.requireNonNull(base.cluster()).withPresharedKeys(new PresharedKeyState(2, true)),
+                base.keyring().secrets().plus(PresharedKeyHandler.secretName(2), Bytes.parseHex("0102")),
+                base.nodes().plus(NODE, manager.withKeys(keys.withKey(InterfaceSlot.MAIN, keys.main(), 1), LATER)));
+    }
+
+    /** Returns a cluster state with three access policy versions. The first version is "no policy". */
+    private static FabricState withPolicy() {
+        FabricState base = baseState();
+        Actor operator = new Actor(Actor.Kind.OPERATOR, OPERATOR.id().text(), "192.0.2.7");
+        Cluster cluster = Objects.requireNonNull(base.cluster())
+                .withPolicies(List.of(
+                        new PolicyVersion(1, TIME, operator, null),
+                        new PolicyVersion(2, TIME, operator, new AccessPolicy(null, List.of(), null)),
+                        new PolicyVersion(3, LATER, operator, GoldenFileFixtures.POLICY)))
+                .withDns(GoldenFileFixtures.DNS);
+        return with(cluster, base.keyring().secrets(), base.nodes());
+    }
+
+    private static FabricState with(Cluster cluster, TreePMap<String, Bytes> secrets, TreePMap<NodeId, Node> nodes) {
+        return ClusterStateFixtures.modify(baseState(), draft -> {
+            draft.cluster = cluster;
+            draft.secrets = secrets;
+            draft.nodeTable = NodeTable.of(nodes.values());
+        });
+    }
+
+    private static FabricState withSigningKeyRotation() {
+        return baseState(
+                SealingKeyState.INITIAL,
+                TreePMap.singleton(SigningKeyType.TOKEN, new SigningKeyVersions(1, 2, 2, LATER)));
+    }
+
+    private static FabricState withBypassedHub() {
+        FabricState base = baseState();
+        Node hub = Objects.requireNonNull(base.nodes().get(NODE));
+        return with(
+                Objects.requireNonNull(base.cluster()),
+                base.keyring().secrets(),
+                base.nodes().plus(NODE, hub.withRouting(hub.routing().withBypassed(true))));
+    }
+
+    private static FabricState withNameOrigins() {
+        Token named = new Token(
+                TokenId.of(6),
+                NodeRole.PEER,
+                TIME,
+                TIME,
+                LATER,
+                1,
+                0,
+                new TreeSet<>(),
+                null,
+                false,
+                null,
+                new TreeSet<>(),
+                null,
+                null,
+                new NodeName("db-1"));
+        return ClusterStateFixtures.modify(baseState(), draft -> {
+            draft.tokens = draft.tokens.plus(named.id(), named);
+            for (Node node : draft.nodes().values()) {
+                draft.updateNode(
+                        node.withNameOrigin(node.isManager() ? Node.NameOrigin.OPERATOR : Node.NameOrigin.NODE));
+            }
+        });
+    }
+
+    private static FabricState withDevice(@Nullable DeviceTunnelOptions tunnel) {
+        FabricState base = baseState();
+        List<Prefix> site = List.of(Prefix.parse("192.168.7.0/24"));
+        Node device = new Node(
+                NodeId.of(9),
+                new NodeName("shop-7"),
+                new TreeSet<>(),
+                new Node.Enrollment(NodeRole.DEVICE, List.of(), null, TIME, false, null, Duration.ofDays(90)),
+                new Node.Status(Node.State.ACTIVE, TIME, Message.text("joined"), null, Actor.system("test")),
+                new Node.KeyState(new NodePublicKeys(key(9), key(9)), null, null),
+                new Node.Connectivity(
+                        NodeEndpoints.NONE, null, new NodeRoutingConfig(null, site, site, site, NODE, null, tunnel)));
+        return with(
+                Objects.requireNonNull(base.cluster()).withGateways(GoldenFileFixtures.GATEWAYS),
+                base.keyring().secrets(),
+                base.nodes().plus(device.id(), device));
+    }
+
+    private static FabricState baseState(
+            SealingKeyState sealing, TreePMap<SigningKeyType, SigningKeyVersions> signing) {
+        List<Address> managerAddresses = List.of(Address.parse("10.80.0.1"), Address.parse("fd00:80::1"));
+        Node manager = new Node(
+                NODE,
+                new NodeName("m1"),
+                new TreeSet<>(List.of("core")),
+                new Node.Enrollment(NodeRole.MGMT, managerAddresses, TOKEN, TIME, false, null),
+                new Node.Status(Node.State.ACTIVE, LATER, Message.text("joined"), null, Actor.system("test")),
+                new Node.KeyState(KEYS, null, new KeyRotation(KeyRotation.Phase.REKEY_SPARE, TIME, new Revision(40))),
+                new Node.Connectivity(ENDPOINTS, SERVICES, null));
+        Node peer = new Node(
+                NodeId.of(0x7fff_ffff_ffff_ffffL),
+                new NodeName("p1"),
+                new TreeSet<>(),
+                new Node.Enrollment(NodeRole.PEER, List.of(Address.parse("10.80.0.2")), null, TIME, true, null),
+                new Node.Status(Node.State.QUARANTINED, LATER, Message.text("lost"), null, Actor.system("test")),
+                new Node.KeyState(new NodePublicKeys(key(4), key(5)), null, null),
+                new Node.Connectivity(new NodeEndpoints(List.of(), 51820, 51821), null, null));
+
+        TreePMap<Address, NodeId> leases = TreePMap.empty();
+        for (Node node : List.of(manager, peer)) {
+
+            for (Address address : node.addresses()) {
+                leases = leases.plus(address, node.id());
+            }
+        }
+        Prefix v4 = Prefix.parse("10.80.0.0/16");
+        Prefix v6 = Prefix.parse("fd00:80::/64");
+        return new FabricState(
+                new Revision(42),
+                LATER,
+                new Cluster(ClusterId.of(3), 2, 1, List.of(v4, v6), Bytes.parseHex("3082"), TIME),
+                new FabricState.Keyring(
+                        TreePMap.singleton("authority-key", Bytes.parseHex("01aabb")),
+                        TreePMap.singleton("token-key", Bytes.parseHex("302a")),
+                        sealing,
+                        signing),
+                TreePMap.singleton(OPERATOR.id(), OPERATOR),
+                NodeTable.of(List.of(manager, peer)),
+                new FabricState.RemovalHistory(
+                        TreePMap.singleton(NodeId.of(99), new Revision(7)), TombstoneTable.empty()),
+                tokens(),
+                addresses(leases, List.of(v4, v6)),
+                requests(),
+                audit(),
+                AuditLogHashChain.empty());
+    }
+
+    private static TreePMap<TokenId, Token> tokens() {
+        TreeSet<String> tags = new TreeSet<>(List.of("core"));
+        Address address = Address.parse("10.80.0.1");
+        TreeSet<NodeId> nodes = new TreeSet<>(List.of(NODE));
+        Token used = new Token(
+                TOKEN, NodeRole.MGMT, TIME, TIME, LATER, 2, 1, tags, address, true, LATER, nodes, null, null, null);
+        Token unlimited = unlimitedToken(5, false, null, null);
+        return TreePMap.singleton(used.id(), used).plus(unlimited.id(), unlimited);
+    }
+
+    private static Token unlimitedToken(
+            long number, boolean ephemeral, @Nullable Boolean approval, @Nullable Duration grace) {
+        TokenId id = TokenId.of(number);
+        TreeSet<String> tags = new TreeSet<>();
+        return new Token(
+                id,
+                NodeRole.PEER,
+                TIME,
+                TIME,
+                LATER,
+                0,
+                0,
+                tags,
+                null,
+                ephemeral,
+                null,
+                new TreeSet<>(),
+                approval,
+                grace,
+                null);
+    }
+
+    private static AddressAllocator addresses(TreePMap<Address, NodeId> leases, List<Prefix> pools) {
+        return AddressAllocator.restore(
+                pools,
+                leases,
+                TreePMap.singleton(Address.parse("10.80.0.3"), new AddressAllocator.AddressHold(LATER, null))
+                        .plus(Address.parse("10.80.0.9"), new AddressAllocator.AddressHold(LATER, TokenId.of(6))),
+                TreePMap.singleton(Address.parse("10.80.0.4"), new NodeName("db-1")));
+    }
+
+    private static IdempotencyTable requests() {
+        return IdempotencyTable.empty()
+                .plus(
+                        new IdempotencyTable.RequestKey(Actor.Kind.TOKEN, TOKEN.text(), new RequestId("join:1")),
+                        Bytes.parseHex("f1".repeat(32)),
+                        new CommandOutcome.Accepted(new Revision(41), List.of(new Event.NodeJoined(NODE))),
+                        TIME)
+                .plus(
+                        new IdempotencyTable.RequestKey(
+                                Actor.Kind.OPERATOR, OPERATOR.id().text(), new RequestId("r-2")),
+                        Bytes.parseHex("f2".repeat(32)),
+                        new CommandOutcome.Rejected(
+                                new Revision(42),
+                                new CommandRejection(CommandRejection.Reason.NODE_UNKNOWN, "no node")),
+                        LATER);
+    }
+
+    /** Returns an audit log with two entries. */
+    private static AuditLogHashChain audit() {
+        String manager = NODE.text();
+        return AuditLogHashChain.empty()
+                .append(
+                        ClusterLimits.MAX_AUDIT_ENTRIES,
+                        new AuditEntry(
+                                0,
+                                new Revision(41),
+                                TIME,
+                                new Actor(Actor.Kind.TOKEN, TOKEN.text(), "192.0.2.1"),
+                                new RequestId("join:1"),
+                                "join-node",
+                                NODE.text(),
+                                "accepted",
+                                MessageCode.NODE_NAME.with("m1"),
+                                manager,
+                                AuditLogHashChain.INITIAL_HASH))
+                .append(
+                        ClusterLimits.MAX_AUDIT_ENTRIES,
+                        new AuditEntry(
+                                0,
+                                new Revision(42),
+                                LATER,
+                                Actor.system("conductor"),
+                                new RequestId("r-2"),
+                                "remove-node",
+                                "n0000000000000",
+                                "node-unknown",
+                                MessageCode.POOL_IN_USE.with("10.80.0.0/16", MessageCode.POOL_USED_BY_HUB.with("m1")),
+                                manager,
+                                AuditLogHashChain.INITIAL_HASH));
+    }
+}

@@ -1,0 +1,165 @@
+package io.wgfabric.core.internal.state;
+
+import static io.wgfabric.core.internal.state.TestStateMachine.SYSTEM;
+import static io.wgfabric.core.internal.state.TestStateMachine.peerActor;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandOutcome;
+import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.OperatorId;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.node.KeyRotation;
+import io.wgfabric.api.node.MeshSettings;
+import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.node.Topology;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.Operator;
+import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.core.internal.codec.StateCodec;
+import io.wgfabric.core.internal.state.model.CommandEnvelope;
+import io.wgfabric.protocol.internal.codec.CodecException;
+import io.wgfabric.protocol.internal.codec.Json;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/** Tests that a command with a missing field never makes the state machine throw. */
+class MalformedCommandTest {
+
+    static Stream<Command> commands() {
+        NodeEndpoints endpoints = new NodeEndpoints(List.of(), 51820, 51821);
+        return Stream.of(
+                new InternalCommand.BootstrapCluster(
+                        ClusterId.of(2),
+                        1,
+                        List.of(Prefix.parse("10.0.0.0/24")),
+                        Bytes.of(new byte[1]),
+                        new TreeMap<>(),
+                        new TreeMap<>(),
+                        new Operator(OperatorId.of(1), "admin", Operator.AccessLevel.ADMIN, Bytes.of(new byte[32]))),
+                new TestStateMachine().createToken(5, NodeRole.PEER, 1),
+                new Command.RevokeToken(TokenId.of(1), true),
+                TestStateMachine.joinNode(TokenId.of(1), 9, NodeRole.PEER),
+                new InternalCommand.UpdateNode(NodeId.of(1), endpoints, null),
+                new Command.RemoveNode(NodeId.of(1), "gone"),
+                new Command.QuarantineNode(NodeId.of(1), "lost"),
+                new Command.ReleaseNode(NodeId.of(1)),
+                new Command.RotateNodeKey(NodeId.of(1)),
+                new InternalCommand.PublishKey(NodeId.of(1), InterfaceSlot.SPARE, TestStateMachine.key(77)),
+                new InternalCommand.AdvanceRotation(NodeId.of(1), KeyRotation.Phase.MOVE_OUT, false),
+                new InternalCommand.RecordRefusal("join", CommandRejection.Reason.TOKEN_MALFORMED, 3),
+                new InternalCommand.RaiseLevel(2),
+                new InternalCommand.RecoverCluster(2, NodeId.of(1), "two disks failed"),
+                new InternalCommand.RotateSealingKey(
+                        2,
+                        new TreeMap<>(Map.of("token-key", Bytes.of(new byte[9]))),
+                        new TreeMap<>(Map.of(NodeId.of(1), Bytes.of(new byte[9])))),
+                new Command.CreateOperator(
+                        new Operator(OperatorId.of(2), "second", Operator.AccessLevel.VIEWER, Bytes.of(new byte[32]))),
+                new Command.RevokeOperator(OperatorId.of(1)),
+                new Command.ApproveNode(NodeId.of(1)),
+                new InternalCommand.EndQuarantine(NodeId.of(1), TestStateMachine.START),
+                new InternalCommand.RotateSigningKey(
+                        SigningKeyType.TOKEN, 2, 1, Bytes.of(new byte[9]), Bytes.of(new byte[9])),
+                new InternalCommand.UseSigningKey(SigningKeyType.TOKEN, 2),
+                new Command.RetireSigningKey(SigningKeyType.TOKEN, 1),
+                new Command.SetMeshPolicy(new MeshSettings(Topology.HUB, Duration.ofDays(30))),
+                new InternalCommand.SetPresharedKeys(1, 1, Bytes.of(new byte[9])),
+                new Command.SetHub(NodeId.of(1), true),
+                new InternalCommand.OfferRoutes(NodeId.of(1), List.of(Prefix.parse("192.168.7.0/24"))),
+                new Command.ApproveRoutes(NodeId.of(1), List.of(Prefix.parse("192.168.7.0/24"))));
+    }
+
+    @ParameterizedTest
+    @MethodSource("commands")
+    void missingFieldNeverMakesStateMachineThrow(Command command) {
+        TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
+        TokenId token = machine.token(1, NodeRole.PEER, 0);
+        machine.join(token, 1).orThrow();
+        machine.commit(new Command.RotateNodeKey(NodeId.of(1)));
+        CommandEnvelope envelope = TestStateMachine.envelope(machine.now, SYSTEM, new RequestId("damaged"), command);
+        JsonNode root = Json.mapper().readTree(StateCodec.encode(envelope));
+        List<byte[]> mutants = new ArrayList<>();
+        for (Runnable mutation : fieldRemovals(root)) {
+            mutation.run();
+            mutants.add(Json.mapper().writeValueAsBytes(root));
+            ((ObjectNode) root).setAll((ObjectNode) Json.mapper().readTree(StateCodec.encode(envelope)));
+        }
+        assertTrue(mutants.size() > 3);
+        for (byte[] bytes : mutants) {
+            try {
+                CommandEnvelope decoded = StateCodec.decodeEnvelope(bytes);
+                assertDoesNotThrow(
+                        () -> FabricStateMachine.apply(machine.state, decoded, StateCodec.fingerprint(decoded)),
+                        decoded.toString());
+            } catch (CodecException e) {
+                assertTrue(String.valueOf(e.getMessage()).startsWith("cannot decode"));
+            }
+        }
+    }
+
+    /** Returns one mutation per JSON field, at any depth, that removes the field. */
+    private static List<Runnable> fieldRemovals(JsonNode root) {
+        List<List<String>> paths = new ArrayList<>();
+        collectPaths(root, List.of(), paths);
+        List<Runnable> fieldRemovals = new ArrayList<>();
+        for (List<String> path : paths) {
+            fieldRemovals.add(() -> {
+                JsonNode parent = root;
+                for (String segment : path.subList(0, path.size() - 1)) {
+                    parent = parent instanceof ArrayNode array
+                            ? array.get(Integer.parseInt(segment))
+                            : parent.get(segment);
+                }
+                if (parent instanceof ObjectNode object) {
+                    object.remove(path.get(path.size() - 1));
+                }
+            });
+        }
+        return fieldRemovals;
+    }
+
+    private static void collectPaths(JsonNode node, List<String> prefix, List<List<String>> paths) {
+        if (node instanceof ObjectNode object) {
+            object.properties().forEach(field -> {
+                List<String> path = new ArrayList<>(prefix);
+                path.add(field.getKey());
+                paths.add(path);
+                collectPaths(field.getValue(), path, paths);
+            });
+        }
+    }
+
+    @Test
+    void requestIdsAreScopedToActor() {
+        TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
+        TokenId token = machine.token(1, NodeRole.PEER, 0);
+        machine.join(token, 1).orThrow();
+        RequestId id = new RequestId("rotation:" + NodeId.of(1) + ":MOVE_OUT:57");
+        Actor peer = peerActor(1);
+        machine.apply(peer, id, new Command.RotateNodeKey(NodeId.of(1))).orThrow();
+        CommandOutcome outcome = machine.apply(SYSTEM, id, new Command.RevokeToken(token, false));
+        assertInstanceOf(CommandOutcome.Accepted.class, outcome);
+        assertEquals(1, machine.state.nodes().size());
+    }
+}

@@ -1,0 +1,175 @@
+package io.wgfabric.core.internal.state;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.OperatorId;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.Operator;
+import io.wgfabric.api.security.Operator.AccessLevel;
+import io.wgfabric.core.internal.codec.GoldenFileFixtures;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests the management of API credentials. Covers creation, revocation and the permissions of each access level. */
+class OperatorCredentialHandlerTest {
+    private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
+
+    private static Actor operator(long id) {
+        return new Actor(Actor.Kind.OPERATOR, OperatorId.of(id).text(), "");
+    }
+
+    private static Command.CreateOperator create(long id, String name, AccessLevel access) {
+        return new Command.CreateOperator(new Operator(OperatorId.of(id), name, access, Bytes.of(new byte[32])));
+    }
+
+    private static Command.RevokeOperator revoke(long id) {
+        return new Command.RevokeOperator(OperatorId.of(id));
+    }
+
+    private static Actor user(AccessLevel access, String name) {
+        return Actor.user(new Actor.User(GoldenFileFixtures.PROVIDER.issuer(), name, name, access), "");
+    }
+
+    @Test
+    void userAccessRequiresProviderAndFollowsAccessLevel() {
+        Actor admin = user(AccessLevel.ADMIN, "alice");
+        machine.assertRejects(Reason.NOT_ALLOWED, admin, machine.createToken(7, NodeRole.PEER, 1));
+
+        machine.commit(operator(1), new Command.SetIdentityProvider(GoldenFileFixtures.PROVIDER));
+
+        machine.commit(admin, create(2, "second", AccessLevel.VIEWER));
+        Actor operator = user(AccessLevel.OPERATOR, "admin:bob");
+        machine.commit(operator, machine.createToken(7, NodeRole.PEER, 1));
+        machine.assertRejects(Reason.NOT_ALLOWED, operator, new Command.SetIdentityProvider(null));
+        machine.assertRejects(
+                Reason.NOT_ALLOWED, user(AccessLevel.VIEWER, "carol"), machine.createToken(8, NodeRole.PEER, 1));
+    }
+
+    @Test
+    void operatorPermissionsFollowAccessLevel() {
+        machine.commit(operator(1), create(2, "second", AccessLevel.OPERATOR));
+        machine.commit(operator(1), create(3, "third", AccessLevel.VIEWER));
+
+        machine.commit(operator(2), machine.createToken(7, NodeRole.PEER, 1));
+        machine.assertRejects(Reason.NOT_ALLOWED, operator(3), machine.createToken(8, NodeRole.PEER, 1));
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"VIEWER", "OPERATOR"})
+    void onlyAdminCanManageOperators(AccessLevel access) {
+        machine.commit(operator(1), create(2, "second", access));
+
+        machine.assertRejects(Reason.NOT_ALLOWED, operator(2), create(3, "third", AccessLevel.VIEWER));
+        machine.assertRejects(Reason.NOT_ALLOWED, operator(2), revoke(1));
+    }
+
+    /**
+     * Tests that only an admin or a manager can admit a new manager. This grants admin access, because a manager holds
+     * the key that encrypts the cluster's secrets.
+     */
+    @Test
+    void onlyAdminOrManagerCanAdmitManagers() {
+        machine.commit(operator(1), create(2, "second", AccessLevel.OPERATOR));
+        machine.commit(machine.createToken(6, NodeRole.MGMT, 9));
+        Actor manager = new Actor(Actor.Kind.MANAGER, NodeId.of(20).text(), "");
+        machine.joinManager(TokenId.of(6), 20).orThrow();
+        machine.joinManager(TokenId.of(6), 21).orThrow();
+        InternalCommand.CreateToken create = machine.createToken(7, NodeRole.MGMT, 1);
+
+        machine.assertRejects(Reason.NOT_ALLOWED, operator(2), create);
+        machine.commit(operator(2), machine.createToken(8, NodeRole.PEER, 1));
+        machine.commit(manager, create);
+        machine.commit(operator(1), machine.createToken(9, NodeRole.MGMT, 1));
+
+        machine.commit(operator(2), new Command.QuarantineNode(NodeId.of(21), "suspicious", null));
+        Command release = new Command.ReleaseNode(NodeId.of(21));
+        machine.assertRejects(Reason.NOT_ALLOWED, operator(2), release);
+        machine.commit(operator(1), release);
+    }
+
+    /** Tests that a manager cannot revoke an admin credential. It can create one, in case the only one is lost. */
+    @Test
+    void managerCanCreateButNotRevokeAdmins() {
+        machine.commit(machine.createToken(6, NodeRole.MGMT, 1));
+        machine.joinManager(TokenId.of(6), 20).orThrow();
+        Actor manager = new Actor(Actor.Kind.MANAGER, NodeId.of(20).text(), "");
+        machine.commit(manager, create(2, "second", AccessLevel.ADMIN));
+        machine.assertRejects(Reason.NOT_ALLOWED, manager, revoke(1));
+        machine.commit(operator(2), revoke(1));
+    }
+
+    @Test
+    void rejectsCommandFromRevokedOperator() {
+        machine.commit(operator(1), create(2, "second", AccessLevel.OPERATOR));
+        machine.commit(operator(1), revoke(2));
+
+        machine.assertRejects(Reason.NOT_ALLOWED, operator(2), machine.createToken(7, NodeRole.PEER, 1));
+        assertFalse(machine.state.operators().containsKey(OperatorId.of(2)));
+        machine.assertRejects(Reason.OPERATOR_UNKNOWN, operator(1), revoke(2));
+    }
+
+    @Test
+    void lastAdminCannotBeRevoked() {
+        machine.commit(operator(1), create(2, "second", AccessLevel.OPERATOR));
+        machine.assertRejects(Reason.LAST_ADMIN, operator(1), revoke(1));
+
+        machine.commit(operator(1), create(3, "third", AccessLevel.ADMIN));
+        machine.commit(operator(3), revoke(1));
+        machine.assertRejects(Reason.LAST_ADMIN, operator(3), revoke(3));
+    }
+
+    @Test
+    void rejectsDuplicateOperatorIdOrName() {
+        machine.commit(operator(1), create(2, "second", AccessLevel.OPERATOR));
+
+        machine.assertRejects(Reason.OPERATOR_EXISTS, operator(1), create(2, "other", AccessLevel.ADMIN));
+        machine.assertRejects(Reason.OPERATOR_EXISTS, operator(1), create(3, "second", AccessLevel.ADMIN));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"a b", "a\u0007", "\u00e9", "\u007f"})
+    void rejectsNameWithSpacesOrNonPrintableAscii(String name) {
+        machine.assertRejects(Reason.INVALID, operator(1), create(2, name, AccessLevel.VIEWER));
+    }
+
+    @Test
+    void enforcesOperatorLimit() {
+        for (int i = 2; i <= ClusterLimits.MAX_OPERATORS; i++) {
+            machine.commit(operator(1), create(i, "o" + i, AccessLevel.VIEWER));
+        }
+
+        machine.assertRejects(Reason.LIMIT_REACHED, operator(1), create(0, "more", AccessLevel.VIEWER));
+    }
+
+    @Test
+    void auditEntryContainsOperatorNameButNotSecretHash() {
+        machine.commit(operator(1), create(2, "second", AccessLevel.OPERATOR));
+
+        String lastEntry = machine.state.auditEntries().stream()
+                .reduce((a, b) -> b)
+                .orElseThrow()
+                .toString();
+        assertTrue(lastEntry.contains("second"), lastEntry);
+        assertTrue(lastEntry.contains(OperatorId.of(2).text()), lastEntry);
+        assertFalse(lastEntry.contains("AAAAAAAA") || lastEntry.contains("0".repeat(64)), lastEntry);
+    }
+
+    @Test
+    void rejectsClientSecretThatAnotherSealingKeyEncrypts() {
+        machine.assertRejects(
+                Reason.SEALING_OUTDATED,
+                operator(1),
+                new InternalCommand.SetIdentityProviderWithSecret(
+                        GoldenFileFixtures.CONFIDENTIAL_PROVIDER, 1, Bytes.of(new byte[1]), 7));
+    }
+}

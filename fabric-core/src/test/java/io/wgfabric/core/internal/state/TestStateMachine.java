@@ -1,0 +1,187 @@
+package io.wgfabric.core.internal.state;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+
+import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandOutcome;
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.Fabric;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.OperatorId;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.api.node.ManagerEndpoints;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.Operator;
+import io.wgfabric.api.security.Token;
+import io.wgfabric.core.internal.codec.StateCodec;
+import io.wgfabric.core.internal.state.model.CommandEnvelope;
+import io.wgfabric.core.internal.state.model.FabricState;
+import io.wgfabric.protocol.internal.FeatureLevels;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** A state machine for tests, with a settable clock and helpers for common commands. */
+public final class TestStateMachine {
+    public static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
+    public static final Actor SYSTEM = Actor.system("test");
+    static final Actor ADMIN = new Actor(Actor.Kind.OPERATOR, OperatorId.of(1).text(), "");
+
+    public FabricState state = FabricState.empty();
+    public Instant now = START;
+    private long requestCount;
+
+    public static TestStateMachine bootstrapped(String... pools) {
+        TestStateMachine machine = new TestStateMachine();
+        machine.commit(bootstrap(pools));
+        return machine;
+    }
+
+    public static Command bootstrap(String... pools) {
+        return new InternalCommand.BootstrapCluster(
+                ClusterId.of(1),
+                1,
+                Arrays.stream(pools).map(Prefix::parse).toList(),
+                Bytes.of(new byte[] {1}),
+                new TreeMap<>(),
+                new TreeMap<>(),
+                new Operator(OperatorId.of(1), "admin", Operator.AccessLevel.ADMIN, Bytes.of(new byte[32])));
+    }
+
+    public CommandOutcome apply(Actor actor, Command command) {
+        requestCount++;
+        return apply(actor, new RequestId("r" + requestCount), command);
+    }
+
+    public CommandOutcome apply(Actor actor, RequestId request, Command command) {
+        return apply(envelope(now, actor, request, command));
+    }
+
+    /** Returns a log entry of a cluster that has been running since {@link #START}. */
+    public static CommandEnvelope envelope(Instant time, Actor actor, RequestId request, Command command) {
+        return new CommandEnvelope(time, time, "m1", actor, request, command);
+    }
+
+    /** Applies a command after encoding and decoding it, as if it came from the Raft log. */
+    public CommandOutcome apply(CommandEnvelope envelope) {
+        CommandEnvelope decoded = StateCodec.decodeEnvelope(StateCodec.encode(envelope));
+        FabricStateMachine.ApplyResult result =
+                FabricStateMachine.apply(state, decoded, StateCodec.fingerprint(decoded));
+        state = result.state();
+        return StateCodec.decodeOutcome(StateCodec.encode(result.outcome()));
+    }
+
+    /** Applies a command that must succeed. Uses the system actor. */
+    public void commit(Command command) {
+        commit(SYSTEM, command);
+    }
+
+    public void commit(Actor actor, Command command) {
+        apply(actor, command).orThrow();
+    }
+
+    void assertRejects(Reason expected, Actor actor, Command command) {
+        assertEquals(expected, reasonOf(apply(actor, command)));
+    }
+
+    /** Submits a command to a running cluster. Waits for the result, and throws if the command is rejected. */
+    public static void submitTo(Fabric fabric, Actor actor, String request, Command command) {
+        fabric.submit(actor, new RequestId(request), command)
+                .toCompletableFuture()
+                .join()
+                .orThrow();
+    }
+
+    static Actor peerActor(long node) {
+        return new Actor(Actor.Kind.PEER, NodeId.of(node).text(), "");
+    }
+
+    public TokenId token(long id, NodeRole role, int uses) {
+        commit(createToken(id, role, uses));
+        return TokenId.of(id);
+    }
+
+    public InternalCommand.CreateToken createToken(long id, NodeRole role, int uses) {
+        return new InternalCommand.CreateToken(
+                TokenId.of(id), role, null, Duration.ofHours(1), uses, Collections.emptySortedSet(), null, false);
+    }
+
+    public InternalCommand.CreateToken createTokenWithAddress(long id, Address address) {
+        return new InternalCommand.CreateToken(
+                TokenId.of(id), NodeRole.PEER, null, Duration.ofHours(1), 1, new TreeSet<>(), address, false);
+    }
+
+    public CommandOutcome join(TokenId token, long node) {
+        return join(token, node, NodeRole.PEER);
+    }
+
+    public CommandOutcome join(TokenId token, long node, NodeRole role) {
+        return apply(new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"), joinNode(token, node, role));
+    }
+
+    public CommandOutcome joinManager(TokenId token, long node) {
+        ManagerEndpoints services = new ManagerEndpoints("m:7443", "m:7800", FeatureLevels.LATEST, null);
+        return apply(
+                new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"), joinNode(token, node, NodeRole.MGMT, services));
+    }
+
+    public static InternalCommand.JoinNode joinNode(TokenId token, long node, NodeRole role) {
+        return joinNode(token, node, role, role == NodeRole.MGMT ? new ManagerEndpoints("m:7443", "m:7800") : null);
+    }
+
+    static InternalCommand.JoinNode joinNode(
+            @Nullable TokenId token, long node, NodeRole role, @Nullable ManagerEndpoints services) {
+        NodeName name = new NodeName("node" + node);
+        NodeEndpoints endpoints = new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821);
+        return new InternalCommand.JoinNode(token, NodeId.of(node), role, name, keys(node), endpoints, services);
+    }
+
+    public static NodePublicKeys keys(long seed) {
+        return new NodePublicKeys(key(2 * seed + 1_000), key(2 * seed + 1_001));
+    }
+
+    public static PublicKey key(long seed) {
+        byte[] bytes = new byte[PublicKey.BYTES];
+        ByteBuffer.wrap(bytes).putLong(seed).put(31, (byte) 1);
+        return PublicKey.of(bytes);
+    }
+
+    public Node node(long id) {
+        return state.find(NodeId.of(id)).orElseThrow();
+    }
+
+    public Token token(TokenId id) {
+        return Objects.requireNonNull(state.tokens().get(id));
+    }
+
+    public static Reason reasonOf(CommandOutcome outcome) {
+        return assertInstanceOf(CommandOutcome.Rejected.class, outcome, outcome::toString)
+                .rejection()
+                .reason();
+    }
+
+    static String messageOf(CommandOutcome outcome) {
+        return assertInstanceOf(CommandOutcome.Rejected.class, outcome)
+                .rejection()
+                .message();
+    }
+}

@@ -1,4 +1,0 @@
-@NullMarked
-package io.wgfabric.core.netmap;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The files of a Raft member: its log, its term and its snapshot. */
-@NullMarked
-package io.wgfabric.jgroups.storage;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Writes configuration files for WireGuard clients that run without an agent. */
-@NullMarked
-package io.wgfabric.manager.devices;
-
-import org.jspecify.annotations.NullMarked;

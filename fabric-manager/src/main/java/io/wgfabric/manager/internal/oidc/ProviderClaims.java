@@ -1,0 +1,95 @@
+package io.wgfabric.manager.internal.oidc;
+
+import io.wgfabric.protocol.internal.codec.Json;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+
+/** The claims of a verified ID token or UserInfo response. Immutable. */
+public final class ProviderClaims {
+    private final JsonNode claims;
+
+    private ProviderClaims(JsonNode claims) {
+        this.claims = claims;
+    }
+
+    static ProviderClaims parse(String json) throws SignInRejectedException {
+        try {
+            return new ProviderClaims(Json.mapper().readTree(json));
+        } catch (JacksonException e) {
+            throw new SignInRejectedException("the identity provider's claims are not valid JSON");
+        }
+    }
+
+    /** Returns the provider's stable ID for the user. */
+    public String subject() {
+        return claims.path("sub").asString("");
+    }
+
+    /** Returns the time at which an ID token was issued. */
+    public Instant issuedAt() {
+        return Instant.ofEpochSecond(claims.path("iat").asLong(0));
+    }
+
+    /** Returns the time at which an ID token expires. */
+    public Instant expiresAt() {
+        return Instant.ofEpochSecond(claims.path("exp").asLong(0));
+    }
+
+    /** Returns a name to display for the user. */
+    public Optional<String> name() {
+        return Stream.of("preferred_username", "email", "name")
+                .flatMap(name -> claims.path(name).stringValueOpt().stream())
+                .filter(name -> !name.isBlank())
+                .findFirst();
+    }
+
+    /** Returns whether a claim is present. */
+    public boolean has(String claim) {
+        JsonNode value = find(claim);
+        return !value.isMissingNode() && !value.isNull();
+    }
+
+    /** The exact name takes precedence over a nested claim, because names can be URLs. */
+    private JsonNode find(String claim) {
+        JsonNode nested = claims;
+        for (String name : claim.split("\\.", -1)) {
+            nested = nested.path(name);
+        }
+        return claims.has(claim) ? claims.path(claim) : nested;
+    }
+
+    /** Returns the groups in a claim, which must be a string or a list of strings. */
+    public List<String> groups(String claim) throws SignInRejectedException {
+        if (!has(claim)) {
+            throw new SignInRejectedException(explainMissing(claim));
+        }
+        if (claim.equals("email") && !claims.path("email_verified").asBoolean(false)) {
+            throw new SignInRejectedException("the 'email' claim grants no role unless 'email_verified' is true");
+        }
+        JsonNode value = find(claim);
+        List<JsonNode> groups = value.isArray() ? value.valueStream().toList() : List.of(value);
+        if (!groups.stream().allMatch(JsonNode::isString)) {
+            throw new SignInRejectedException("the '" + claim + "' claim must be a string or a list of strings");
+        }
+        return groups.stream().map(JsonNode::asString).toList();
+    }
+
+    /** Returns whether a claim is only a reference (Core section 5.6.2), as Entra ID sends for over 200 groups. */
+    public boolean isDistributed(String claim) {
+        return claims.path("_claim_names").has(claim);
+    }
+
+    private String explainMissing(String claim) {
+        return isDistributed(claim)
+                ? "the identity provider sent only a reference to the '" + claim
+                        + "' claim; configure it to send fewer groups"
+                : "the identity provider sent no '" + claim
+                        + "' claim; check the user's groups, signIn.scopes and signIn.groupsClaim (received: "
+                        + String.join(", ", new TreeSet<>(claims.propertyNames())) + ")";
+    }
+}

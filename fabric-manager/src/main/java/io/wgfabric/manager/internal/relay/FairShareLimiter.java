@@ -1,0 +1,59 @@
+package io.wgfabric.manager.internal.relay;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * Divides a relay's bandwidth among the senders by max-min fairness. A sender may use all that the others leave, and
+ * always gets at least an equal share. The shares for each window follow from the demand in the previous one. Not
+ * thread-safe.
+ */
+final class FairShareLimiter {
+    static final long WINDOW_MILLIS = 100;
+
+    private final long bytesPerWindow;
+    private final List<Account> active = new ArrayList<>();
+    private long window = Long.MIN_VALUE;
+    private long share;
+
+    /** One sender's usage. */
+    static final class Account {
+        /** The bytes offered in the current window, including those that were dropped. */
+        private long demand;
+    }
+
+    FairShareLimiter(long bytesPerSecond) {
+        bytesPerWindow = bytesPerSecond * WINDOW_MILLIS / 1_000;
+    }
+
+    /** Returns whether a packet is within the sender's share. */
+    boolean tryAcquire(Account sender, int bytes, long nowMillis) {
+        long current = Math.floorDiv(nowMillis, WINDOW_MILLIS);
+        if (current != window) {
+            share = current == window + 1 ? fairShare() : bytesPerWindow;
+            window = current;
+            active.forEach(account -> account.demand = 0);
+            active.clear();
+        }
+        if (sender.demand == 0) {
+            active.add(sender);
+        }
+        sender.demand += bytes;
+        return sender.demand <= share;
+    }
+
+    private long fairShare() {
+        active.sort(Comparator.comparingLong(account -> account.demand));
+        long remaining = bytesPerWindow;
+        int senders = active.size();
+        for (Account account : active) {
+            if (senders == 1 || account.demand >= remaining / senders) {
+                break;
+            }
+            remaining -= account.demand;
+            senders--;
+        }
+        return remaining / senders;
+    }
+}

@@ -1,0 +1,223 @@
+package io.wgfabric.manager.internal.rest;
+
+import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.invalid;
+
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.Event;
+import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.PortRange;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.policy.AccessRule;
+import io.wgfabric.api.policy.PolicySelector;
+import io.wgfabric.api.policy.PolicyVersion;
+import io.wgfabric.core.internal.access.PolicyEvaluator;
+import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
+import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.RestExchange;
+import io.wgfabric.protocol.internal.access.TrafficSourceOrDestination;
+import io.wgfabric.protocol.internal.wire.ApiResponses.PolicyImpact;
+import io.wgfabric.protocol.internal.wire.ApiResponses.PolicyResponse;
+import io.wgfabric.protocol.internal.wire.ApiResponses.PolicyVersionInfo;
+import io.wgfabric.protocol.internal.wire.ApiResponses.PolicyVersionsResponse;
+import io.wgfabric.protocol.internal.wire.ApiResponses.UnfilteredNode;
+import io.wgfabric.protocol.internal.wire.CallerResponse;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** REST endpoints for the access policy. */
+final class AccessPolicyResource {
+    /** An access policy that allows all traffic, which is equivalent to having no policy. */
+    private static final AccessPolicy ALLOW_ALL = new AccessPolicy(
+            null, List.of(new AccessRule(List.of(PolicySelector.ANY), List.of(PolicySelector.ANY), null)), null);
+
+    private final RestApiDependencies context;
+    private final AsyncRestResponder support;
+
+    AccessPolicyResource(RestApiDependencies context, AsyncRestResponder support) {
+        this.context = context;
+        this.support = support;
+    }
+
+    private static List<PolicyVersion> versions(FabricStateView view) {
+        return view.cluster().map(Cluster::policyVersions).orElse(List.of());
+    }
+
+    private static Optional<AccessPolicy> activePolicy(FabricStateView view) {
+        return view.cluster().flatMap(Cluster::accessPolicy);
+    }
+
+    static List<TrafficSourceOrDestination> nodes(FabricStateView view) {
+        return view.nodes().stream()
+                .filter(Node::isActive)
+                .map(TrafficSourceOrDestination::of)
+                .toList();
+    }
+
+    private Optional<String> unfilteredReason(Node node) {
+        return context.presence()
+                .last(Objects.requireNonNullElse(node.routing().gateway(), node.id()))
+                .flatMap(last -> Optional.ofNullable(last.heartbeat().open()));
+    }
+
+    void show(RestExchange exchange) {
+        support.respondToRead(exchange, read -> {
+            FabricStateView view = read.view();
+            List<PolicyVersion> versions = versions(view);
+            if (versions.isEmpty()) {
+                return new PolicyResponse(null, null, null, null, List.of(), read.staleFlag());
+            }
+            PolicyVersion latest = versions.get(versions.size() - 1);
+            List<UnfilteredNode> unfiltered = latest.policy() == null ? List.of() : unfilteredNodes(view);
+            return new PolicyResponse(
+                    latest.number(),
+                    latest.since(),
+                    author(view, latest),
+                    latest.policy(),
+                    unfiltered,
+                    read.staleFlag());
+        });
+    }
+
+    private List<UnfilteredNode> unfilteredNodes(FabricStateView view) {
+        return view.nodes().stream()
+                .flatMap(node -> unfilteredReason(node).stream().map(reason -> new UnfilteredNode(node.name(), reason)))
+                .toList();
+    }
+
+    private static String author(FabricStateView view, PolicyVersion version) {
+        return view.operators().stream()
+                .filter(operator -> operator.id().text().equals(version.by().id()))
+                .map(operator -> operator.name())
+                .findFirst()
+                .orElse(version.by().label());
+    }
+
+    /** Reveals only nodes that may connect to the requester, so a tenant learns nothing about another. */
+    void showCaller(RestExchange exchange) {
+        Address address = IpAddressResource.pathAddress(exchange);
+        Node requester = ((ApiCallerIdentity.Member) exchange.caller()).node();
+        support.respondToRead(exchange, support.readForCaller(exchange), read -> {
+            FabricStateView view = read.view();
+            return view.node(address)
+                    .filter(node -> node.isActive() && mayConnect(view, node, requester))
+                    .map(node -> new CallerResponse(
+                            view.revision(),
+                            new CallerResponse.CallingNode(
+                                    node.id(), node.name(), !node.isSelfNamed(), List.copyOf(node.tags())),
+                            Duration.between(node.joined(), context.fabric().time())
+                                    .toMillis()))
+                    .orElseGet(() -> new CallerResponse(view.revision(), null, 0));
+        });
+    }
+
+    private static boolean mayConnect(FabricStateView view, Node from, Node to) {
+        var source = TrafficSourceOrDestination.of(from);
+        var destination = TrafficSourceOrDestination.of(to);
+        return from.id().equals(to.id())
+                || activePolicy(view).orElse(ALLOW_ALL).expandedRules().stream()
+                        .anyMatch(rule -> source.matches(rule.from()) && destination.matches(rule.to()));
+    }
+
+    void listVersions(RestExchange exchange) {
+        support.respondToRead(
+                exchange,
+                read -> new PolicyVersionsResponse(versions(read.view()).stream()
+                        .map(version -> versionInfo(read.view(), version))
+                        .toList()));
+    }
+
+    private static PolicyVersionInfo versionInfo(FabricStateView view, PolicyVersion version) {
+        AccessPolicy policy = version.policy();
+        Integer rules = policy == null ? null : policy.rules().size();
+        return new PolicyVersionInfo(version.number(), version.since(), author(view, version), rules, policy);
+    }
+
+    void test(RestExchange exchange) {
+        AccessPolicy policy = parsePolicy(exchange);
+        support.respondToRead(
+                exchange, read -> impact(policy, activePolicy(read.view()).orElse(null), read.view()));
+    }
+
+    private static AccessPolicy parsePolicy(RestExchange exchange) {
+        AccessPolicy policy = exchange.parseJsonOrYamlBody(AccessPolicy.class, "rules");
+        policy.inputError().ifPresent(problem -> {
+            throw invalid(problem.toString());
+        });
+        return policy;
+    }
+
+    private static PolicyImpact impact(AccessPolicy policy, @Nullable AccessPolicy previous, FabricStateView view) {
+        PolicyEvaluator check = new PolicyEvaluator(policy, nodes(view));
+        PolicyEvaluator.ConnectivityChange change = check.impactComparedTo(previous);
+        return new PolicyImpact(
+                policy.rules().size(),
+                policy.tests().size(),
+                check.runTests(),
+                change == null ? null : change.pairs(),
+                change == null ? null : change.newlyDenied(),
+                change == null ? null : change.newlyAllowed());
+    }
+
+    void set(RestExchange exchange) {
+        AccessPolicy policy = parsePolicy(exchange);
+        List<String> failures =
+                new PolicyEvaluator(policy, nodes(context.fabric().view())).runTests();
+        if (!failures.isEmpty()) {
+            throw invalid("access policy failed its tests and was not applied: " + String.join("; ", failures));
+        }
+        submit(exchange, policy);
+    }
+
+    void remove(RestExchange exchange) {
+        submit(exchange, null);
+    }
+
+    /**
+     * Replaces the access policy and responds with the impact of the change. A retry gets the original response,
+     * because it is compared with the version before the one that the command created.
+     */
+    private void submit(RestExchange exchange, @Nullable AccessPolicy policy) {
+        Command command = new Command.SetPolicy(policy, exchange.booleanParam("merge-tenants"));
+        support.respondAsync(exchange, support.submit(exchange, command), 200, outcome -> {
+            int number = outcome.orThrow().events().stream()
+                    .filter(Event.PolicySet.class::isInstance)
+                    .map(event -> ((Event.PolicySet) event).number())
+                    .findFirst()
+                    .orElse(0);
+            FabricStateView view = context.fabric().view();
+            AccessPolicy previous = versions(view).stream()
+                    .filter(version -> version.number() == number - 1)
+                    .findFirst()
+                    .map(PolicyVersion::policy)
+                    .orElse(null);
+            return impact(policy == null ? ALLOW_ALL : policy, previous, view);
+        });
+    }
+
+    void explain(RestExchange exchange) {
+        String from = requiredParam(exchange, "from");
+        String to = requiredParam(exchange, "to");
+        PortRange ports;
+        try {
+            ports = PortRange.parse(requiredParam(exchange, "port"));
+        } catch (IllegalArgumentException e) {
+            throw invalid("invalid query parameter 'port': " + e.getMessage());
+        }
+        support.respondToRead(
+                exchange, read -> new ConnectionExplainer(read.view(), context.presence()).explain(from, to, ports));
+    }
+
+    private static String requiredParam(RestExchange exchange, String name) {
+        return Stream.ofNullable(exchange.queryParam(name))
+                .filter(value -> !value.isBlank())
+                .findFirst()
+                .orElseThrow(() -> invalid("query parameter '" + name + "' is required"));
+    }
+}

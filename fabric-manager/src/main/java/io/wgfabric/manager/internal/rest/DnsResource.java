@@ -1,0 +1,77 @@
+package io.wgfabric.manager.internal.rest;
+
+import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.validated;
+
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.net.DnsName;
+import io.wgfabric.api.net.DnsRecord;
+import io.wgfabric.api.net.DnsSettings;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.RestExchange;
+import io.wgfabric.protocol.internal.wire.ApiRequests.AddDnsRecordRequest;
+import io.wgfabric.protocol.internal.wire.ApiRequests.SetDomainRequest;
+import io.wgfabric.protocol.internal.wire.ApiResponses.DnsNameInfo;
+import io.wgfabric.protocol.internal.wire.ApiResponses.DnsResponse;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** REST endpoints for DNS records, the cluster domain and upstream servers. */
+final class DnsResource {
+
+    private final AsyncRestResponder support;
+
+    DnsResource(AsyncRestResponder support) {
+        this.support = support;
+    }
+
+    void list(RestExchange exchange) {
+        support.respondToRead(exchange, read -> toResponse(read.view(), read.staleFlag()));
+    }
+
+    private static DnsResponse toResponse(FabricStateView view, @Nullable Boolean stale) {
+        DnsSettings dns = view.cluster().map(Cluster::dns).orElse(DnsSettings.DEFAULT);
+        List<DnsNameInfo> names = new ArrayList<>();
+        view.nodes().stream()
+                .filter(Node::isActive)
+                .forEach(node -> node.usableAddresses().stream()
+                        .map(address -> new DnsRecord(node.name(), address.toString()))
+                        .forEach(record -> names.add(row(record, true))));
+        dns.records().forEach(record -> names.add(row(record, false)));
+        return new DnsResponse(dns.domain(), names, dns.upstreams(), stale);
+    }
+
+    private static DnsNameInfo row(DnsRecord record, boolean node) {
+        return new DnsNameInfo(record.name(), record.type().text(), record.target(), node);
+    }
+
+    void add(RestExchange exchange) {
+        AddDnsRecordRequest body = exchange.parseBody(AddDnsRecordRequest.class);
+        String type = body.type();
+        DnsRecord record = validated(() -> type == null
+                ? new DnsRecord(body.name(), body.target())
+                : DnsRecord.of(body.name(), DnsRecord.Type.parse(type), body.target()));
+        submit(exchange, new Command.ChangeDns(null, List.of(record), List.of()));
+    }
+
+    void remove(RestExchange exchange) {
+        DnsName name = validated(() -> new DnsName(exchange.pathParam("name")));
+        submit(exchange, new Command.ChangeDns(null, List.of(), List.of(name)));
+    }
+
+    void setDomain(RestExchange exchange) {
+        String domain = exchange.parseBody(SetDomainRequest.class).domain();
+        submit(exchange, new Command.ChangeDns(domain, List.of(), List.of()));
+    }
+
+    void setUpstream(RestExchange exchange) {
+        submit(exchange, new Command.SetUpstream(exchange.parseBody(DnsSettings.Upstream.class)));
+    }
+
+    private void submit(RestExchange exchange, Command command) {
+        support.respondToCommand(exchange, command, 200, view -> toResponse(view, null));
+    }
+}

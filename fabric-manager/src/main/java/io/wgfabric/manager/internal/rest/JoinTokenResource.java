@@ -1,0 +1,107 @@
+package io.wgfabric.manager.internal.rest;
+
+import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.invalid;
+
+import io.wgfabric.api.Command.RevokeToken;
+import io.wgfabric.api.CommandOutcome;
+import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.Token;
+import io.wgfabric.core.TokenIssuer;
+import io.wgfabric.manager.internal.devices.QrImage;
+import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
+import io.wgfabric.manager.internal.rest.routing.RestExchange;
+import io.wgfabric.protocol.internal.wire.TokenInfo;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+
+/** REST endpoints for join tokens. */
+final class JoinTokenResource {
+
+    private final RestApiDependencies context;
+    private final AsyncRestResponder support;
+
+    JoinTokenResource(RestApiDependencies context, AsyncRestResponder support) {
+        this.context = context;
+        this.support = support;
+    }
+
+    void create(RestExchange exchange) {
+        Actor actor = exchange.actor();
+        RequestId requestId = exchange.requestId();
+        CreateTokenRequest body = exchange.parseBody(CreateTokenRequest.class);
+        TokenIssuer issuer = context.tokens();
+        exchange.noStore();
+        CompletionStage<?> ready = NodeRole.DEVICE.text().equals(body.role())
+                ? context.devices().ensureGateways(false)
+                : CompletableFuture.completedStage(null);
+        CompletionStage<TokenIssuer.IssuedToken> issued =
+                ready.thenCompose(ignored -> issuer.issue(actor, requestId, body));
+        support.respondAsync(exchange, issued, 201, this::createdResponse);
+    }
+
+    /** Builds the response for a new token. A device cannot run the CLI, so its user gets a link to the web UI. */
+    private TokenInfo.CreateTokenResponse createdResponse(TokenIssuer.IssuedToken issued) {
+        if (issued.token().role() != NodeRole.DEVICE) {
+            return TokenInfo.CreateTokenResponse.of(row(issued.token()), issued.text());
+        }
+        String link = "https://" + context.apiAddress() + WebUiAssets.PATH + "#join=" + issued.text();
+        String qrCode = QrImage.of(link).map(QrImage::svg).orElse(null);
+        return new TokenInfo.CreateTokenResponse(row(issued.token()), issued.text(), link, qrCode);
+    }
+
+    void list(RestExchange exchange) {
+        support.respondToRead(exchange, read -> {
+            Stream<Token> tokens = read.view().tokens().stream();
+            return exchange.page(read, tokens, token -> token.id().text(), this::row);
+        });
+    }
+
+    void show(RestExchange exchange) {
+        TokenId id = parseId(exchange);
+        support.respondToRead(
+                exchange, read -> row(find(read.view(), id)).withJoinedNodes(read.view(), read.staleFlag()));
+    }
+
+    void revoke(RestExchange exchange) {
+        TokenId id = parseId(exchange);
+        RevokeToken command = new RevokeToken(id, exchange.booleanParam("cascade"));
+        support.respondAsync(exchange, support.submit(exchange, command), 200, outcome -> {
+            // An unknown token means 403 for a joining node, but 404 here.
+            if (outcome instanceof CommandOutcome.Rejected rejected
+                    && rejected.rejection().reason() == CommandRejection.Reason.TOKEN_UNKNOWN) {
+                throw notFound(id.text());
+            }
+            outcome.orThrow();
+            return row(find(context.fabric().view(), id));
+        });
+    }
+
+    private TokenInfo row(Token token) {
+        return TokenInfo.of(token, context.fabric().time());
+    }
+
+    private static Token find(FabricStateView view, TokenId id) {
+        return view.token(id).orElseThrow(() -> notFound(id.text()));
+    }
+
+    private static TokenId parseId(RestExchange exchange) {
+        String text = exchange.pathParam("id");
+        if (!TokenId.isValid(text)) {
+            throw invalid("invalid token ID: expected a value such as t-0123456789abc; see 'fabric token list'");
+        }
+        return new TokenId(text);
+    }
+
+    private static ProblemDetailsException notFound(String id) {
+        return new ProblemDetailsException(
+                404, CommandRejection.Reason.TOKEN_UNKNOWN, "token " + id + " not found; see 'fabric token list'");
+    }
+}

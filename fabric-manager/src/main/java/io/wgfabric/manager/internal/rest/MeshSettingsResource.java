@@ -1,0 +1,72 @@
+package io.wgfabric.manager.internal.rest;
+
+import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.validated;
+
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.node.MeshSettings;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.node.Topology;
+import io.wgfabric.api.security.PresharedKeyState;
+import io.wgfabric.core.internal.presence.NodePresenceTracker;
+import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.RestExchange;
+import io.wgfabric.protocol.internal.wire.ApiRequests.MeshSettingsRequest;
+import io.wgfabric.protocol.internal.wire.ApiRequests.SetPresharedKeysRequest;
+import io.wgfabric.protocol.internal.wire.ApiResponses.MeshResponse;
+import java.time.Duration;
+import java.util.concurrent.CompletionStage;
+
+/** REST endpoints for the cluster-wide mesh settings. */
+final class MeshSettingsResource {
+
+    private final RestApiDependencies context;
+    private final AsyncRestResponder support;
+
+    MeshSettingsResource(RestApiDependencies context, AsyncRestResponder support) {
+        this.context = context;
+        this.support = support;
+    }
+
+    void show(RestExchange exchange) {
+        support.respondToRead(exchange, read -> toResponse(read.view()));
+    }
+
+    void update(RestExchange exchange) {
+        MeshSettings settings = parseSettings(exchange.parseBody(MeshSettingsRequest.class));
+        support.respondToCommand(exchange, new Command.SetMeshPolicy(settings), 200, this::toResponse);
+    }
+
+    void setPresharedKeys(RestExchange exchange) {
+        boolean enabled = exchange.parseBody(SetPresharedKeysRequest.class).on();
+        CompletionStage<?> change = context.preshared().set(exchange.actor(), exchange.requestId(), enabled);
+        support.respondAsync(
+                exchange, change, 200, keys -> toResponse(context.fabric().view()));
+    }
+
+    private static MeshSettings parseSettings(MeshSettingsRequest body) {
+        Long seconds = body.rotateEverySeconds();
+        Duration rotateEvery = seconds == null ? null : Duration.ofSeconds(seconds);
+        return validated(() -> new MeshSettings(Topology.parse(body.topology()), rotateEvery));
+    }
+
+    private MeshResponse toResponse(FabricStateView view) {
+        NodePresenceTracker presence = context.presence();
+        MeshSettings settings = view.cluster().map(Cluster::meshSettings).orElse(MeshSettings.DEFAULT);
+        PresharedKeyState preshared = view.cluster().map(Cluster::presharedKeys).orElse(PresharedKeyState.INITIAL);
+        Duration rotationInterval = settings.rotateEvery();
+        return new MeshResponse(
+                settings.topology().text(),
+                rotationInterval == null ? null : rotationInterval.toSeconds(),
+                view.nodes().stream()
+                        .filter(node -> node.isActive() && node.isHub() && presence.hasTunnel(node.id()))
+                        .map(Node::name)
+                        .toList(),
+                preshared.on(),
+                view.nodes().stream()
+                        .filter(node -> node.isActive() && !node.isDevice() && presence.hasTunnel(node.id()))
+                        .filter(node -> !node.keys().equals(node.keys().withGeneration(preshared.activeGeneration())))
+                        .count());
+    }
+}

@@ -1,0 +1,87 @@
+package io.wgfabric.manager.internal.rest;
+
+import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.invalid;
+import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.overloaded;
+import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.unavailable;
+
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
+import io.wgfabric.manager.internal.rest.routing.ApiRoute;
+import io.wgfabric.manager.internal.rest.routing.RestExchange;
+import io.wgfabric.manager.internal.rest.watch.NetmapStream;
+import io.wgfabric.manager.internal.rest.watch.NetmapUpdate;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.Objects;
+
+/** Handles {@code GET /v1/watch}, which streams netmap updates as JSON lines. */
+final class NetmapStreamResource {
+    /** The length of a signing key's thumbprint: SHA-256 in Base64url. */
+    private static final int MAX_SIGNER_LENGTH = 43;
+
+    private final NetmapUpdateSender broadcaster;
+    private final ManagerMetrics metrics;
+
+    NetmapStreamResource(NetmapUpdateSender broadcaster, ManagerMetrics metrics) {
+        this.broadcaster = broadcaster;
+        this.metrics = metrics;
+    }
+
+    void watch(RestExchange exchange) {
+        NetmapUpdate.WatchPosition position = parsePosition(exchange);
+        String unavailableReason = broadcaster.unavailableReason();
+        if (unavailableReason != null) {
+            throw unavailable(unavailableReason);
+        }
+        if (!(exchange.caller() instanceof ApiCallerIdentity.Member member)
+                || !broadcaster.hasRoom(member.node().id())) {
+            throw overloaded("this manager has reached its watch stream limit; try another manager");
+        }
+        exchange.header("Content-Type", "application/x-ndjson").noStore();
+        if (exchange.request().method().equals(ApiRoute.GET)) {
+            X509Certificate certificate =
+                    Objects.requireNonNull(exchange.request().certificates())[0];
+            int caGeneration = broadcaster.caGenerationOf(certificate);
+            exchange.request().connection().disableTimeout();
+            NodeId node = member.node().id();
+            Instant expires = certificate.getNotAfter().toInstant();
+            exchange.stream(output -> {
+                NetmapStream stream = new NetmapStream(
+                        node,
+                        position,
+                        expires,
+                        caGeneration,
+                        output,
+                        broadcaster.writers(),
+                        metrics::recordFanOut,
+                        broadcaster::remove);
+                output.onDisconnect(stream::end);
+                broadcaster.add(stream);
+            });
+        }
+    }
+
+    /** Parses the node's current netmap version from the request. Returns {@code NONE} if the request has none. */
+    private static NetmapUpdate.WatchPosition parsePosition(RestExchange exchange) {
+        String epoch = exchange.queryParam("epoch");
+        String revision = exchange.queryParam("revision");
+        String signer = exchange.queryParam("signer");
+        if (epoch == null && revision == null && signer == null) {
+            return NetmapUpdate.WatchPosition.NONE;
+        }
+        try {
+            if (epoch != null && revision != null && (signer == null || signer.length() <= MAX_SIGNER_LENGTH)) {
+                StateVersion version = new StateVersion(Long.parseLong(epoch), new Revision(Long.parseLong(revision)));
+                return new NetmapUpdate.WatchPosition(version, signer);
+            }
+        } catch (IllegalArgumentException e) {
+            throw invalid("query parameters 'epoch' and 'revision' must be non-negative integers");
+        }
+        throw invalid(
+                epoch == null || revision == null
+                        ? "to resume the stream, set both query parameters 'epoch' and 'revision'"
+                        : "query parameter 'signer' must be at most " + MAX_SIGNER_LENGTH + " characters");
+    }
+}

@@ -1,0 +1,129 @@
+package io.wgfabric.manager.internal.rest;
+
+import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.node.TunnelStatus;
+import io.wgfabric.core.internal.presence.NodePresenceTracker;
+import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
+import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
+import io.wgfabric.manager.internal.rest.routing.RestExchange;
+import io.wgfabric.protocol.internal.ratelimit.RateLimiter;
+import io.wgfabric.protocol.internal.wire.ApiResponses.NodeTunnelReports;
+import io.wgfabric.protocol.internal.wire.ApiResponses.PairInfo;
+import io.wgfabric.protocol.internal.wire.ProbeMessages.ProbeRequest;
+import io.wgfabric.protocol.internal.wire.ProbeMessages.ProbeResponse;
+import io.wgfabric.protocol.internal.wire.ProbeMessages.ProbeResult;
+import java.util.List;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/** REST endpoints that report and probe the tunnels between nodes. The data comes from the nodes, not from a quorum. */
+final class NodeConnectivityResource {
+    /** Maximum number of nodes per page. In a mesh of 1,500 nodes, a full page is 4 MB. */
+    static final int MAX_NODES = 100;
+
+    /** Limits the probe results per node, because each is broadcast to all managers. */
+    private static final double RESULTS_PER_SECOND = 10;
+
+    private final RestApiDependencies context;
+    private final AsyncRestResponder support;
+    private final ProbeDispatcher probes;
+    private final RateLimiter resultLimiter =
+            new RateLimiter(System::nanoTime, ProbeDispatcher.MAX_PENDING, RESULTS_PER_SECOND);
+
+    NodeConnectivityResource(RestApiDependencies context, AsyncRestResponder support, NetmapUpdateSender streams) {
+        this.context = context;
+        this.support = support;
+        probes = new ProbeDispatcher(context.fabric().log()::broadcast, streams::sendProbe);
+        context.fabric().onDatagram((sender, datagram) -> probes.onDatagram(datagram));
+    }
+
+    void listForNode(RestExchange exchange) {
+        String idOrName = exchange.pathParam("id");
+        support.respondToRead(exchange, support.readForCaller(exchange), read -> {
+            FabricStateView view = read.view();
+            Stream<TunnelStatus> reports = activePairs(view, NodeResource.find(view, idOrName)).stream();
+            return exchange.page(read, reports, report -> report.other().text(), report -> row(view, report));
+        });
+    }
+
+    void listForMesh(RestExchange exchange) {
+        support.respondToRead(exchange, read -> {
+            FabricStateView view = read.view();
+            Function<Node, NodeTunnelReports> row = node -> new NodeTunnelReports(node.id(), activePairs(view, node));
+            Stream<Node> nodes = view.nodes().stream();
+            return exchange.page(MAX_NODES, read, nodes, node -> node.id().text(), row);
+        });
+    }
+
+    void probe(RestExchange exchange) {
+        String peerName = exchange.parseBody(ProbeRequest.class).peer();
+        FabricStateView view = context.fabric().view();
+        Node node = NodeResource.find(view, exchange.pathParam("id"));
+        Node peer = NodeResource.find(view, peerName);
+        if (!node.isActive()
+                || !peer.isActive()
+                || peer.addresses().isEmpty()
+                || isOffline(node.id())
+                || !context.presence().connectsOnDemand(node.id())) {
+            exchange.sendJson(200, ProbeResponse.NOT_RUN);
+            return;
+        }
+        support.respondAsync(
+                exchange,
+                probes.probe(node.id(), peer.id(), peer.addresses().get(0)),
+                200,
+                result -> result.map(value -> toResponse(view, peer, value)).orElse(ProbeResponse.NOT_RUN));
+    }
+
+    private static ProbeResponse toResponse(FabricStateView view, Node peer, ProbeResult result) {
+        TunnelStatus tunnel = result.tunnel();
+        return new ProbeResponse(
+                result.answered(), tunnel != null && tunnel.other().equals(peer.id()) ? row(view, tunnel) : null);
+    }
+
+    void recordProbeResult(RestExchange exchange) {
+        ProbeResult result = exchange.parseBody(ProbeResult.class);
+        if (exchange.caller() instanceof ApiCallerIdentity.Member member) {
+            if (!resultLimiter.tryAcquire(member.node().id().text())) {
+                throw ProblemDetailsException.rateLimited("this node sends too many probe results; retry later");
+            }
+            probes.onResult(member.node().id(), result);
+        }
+        exchange.status(204);
+    }
+
+    private boolean isOffline(NodeId node) {
+        return context.presence().status(node) == NodePresenceTracker.Status.OFFLINE;
+    }
+
+    /** An offline node's own reports are outdated, and a path through a hub does not show that its far end is alive. */
+    private TunnelStatus withPresence(Node reporter, TunnelStatus report) {
+        boolean unreachable = isOffline(reporter.id()) || (report.via() != null && isOffline(report.other()));
+        return unreachable ? TunnelStatus.unreachable(report.other()) : report;
+    }
+
+    private List<TunnelStatus> activePairs(FabricStateView view, Node node) {
+        return node.isActive()
+                ? context.presence().pairs(node.id()).stream()
+                        .filter(report ->
+                                view.node(report.other()).filter(Node::isActive).isPresent())
+                        .map(report -> withPresence(node, report))
+                        .toList()
+                : List.of();
+    }
+
+    private static PairInfo row(FabricStateView view, TunnelStatus report) {
+        NodeId via = report.via();
+        TunnelStatus.Transport transport = report.transport();
+        return new PairInfo(
+                report.other(),
+                view.node(report.other()).orElseThrow().name(),
+                report.path().text(),
+                via == null ? null : view.node(via).map(Node::name).orElse(null),
+                report.handshakeSeconds(),
+                transport == null ? null : transport.text());
+    }
+}

@@ -1,0 +1,126 @@
+package io.wgfabric.manager.internal.rest;
+
+import static io.wgfabric.protocol.internal.Timing.OFFLINE_AFTER;
+import static io.wgfabric.protocol.internal.Timing.SUSPECT_AFTER;
+
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.node.RemovedNode;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.internal.presence.NodePresenceTracker;
+import io.wgfabric.core.internal.presence.NodePresenceTracker.LastHeartbeat;
+import io.wgfabric.protocol.internal.wire.NodeInfo;
+import io.wgfabric.protocol.internal.wire.NodeInfo.NodeStatus;
+import io.wgfabric.protocol.internal.wire.NodeInfo.Status;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Locale;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Builds the REST API representation of a node. Combines the replicated state with the node's heartbeats. */
+final class NodeInfoMapper {
+    private NodeInfoMapper() {}
+
+    static NodeInfo of(Node node, RestApiDependencies context, @Nullable Boolean stale) {
+        if (node.isDevice()) {
+            return ofDevice(node, context, stale);
+        }
+        Optional<LastHeartbeat> last = context.presence().last(node.id());
+        String drift = context.drift().describe(node.id());
+        return NodeInfo.of(
+                node,
+                describeStatus(node, context, last),
+                last.map(beat -> beat.at().truncatedTo(ChronoUnit.MILLIS)).orElse(null),
+                last.map(beat -> NodeInfo.HeartbeatInfo.of(beat.heartbeat(), drift, beat.from()))
+                        .orElse(null),
+                null,
+                stale);
+    }
+
+    static NodeInfo of(RemovedNode removed) {
+        NodeStatus status =
+                new NodeStatus(Status.REMOVED.text(), removed.removed(), removed.cause(), describeActor(removed.by()));
+        return NodeInfo.of(removed.node(), status, null, null, null, null);
+    }
+
+    private static NodeInfo ofDevice(Node node, RestApiDependencies context, @Nullable Boolean stale) {
+        Optional<NodePresenceTracker.DeviceSession> session = context.presence().deviceSession(node.id());
+        Instant handshake = session.map(last -> last.handshake().truncatedTo(ChronoUnit.SECONDS))
+                .orElse(null);
+        NodeName gateway = Optional.ofNullable(node.routing().gateway())
+                .flatMap(context.fabric().view()::node)
+                .map(Node::name)
+                .orElse(null);
+        boolean live =
+                session.filter(last -> last.isLive(context.presence().now())).isPresent();
+        NodeStatus status = new NodeStatus(
+                (live ? Status.ONLINE : Status.OFFLINE).text(),
+                handshake == null ? node.status().since() : handshake,
+                live ? "active session with a gateway" : "no session with a gateway",
+                null);
+        NodeInfo.DeviceState state = session.map(NodePresenceTracker.DeviceSession::report)
+                .map(report -> new NodeInfo.DeviceState(
+                        gateway,
+                        node.expires(),
+                        report.endpoint(),
+                        /* receivedBytes= */ report.sentBytes(),
+                        /* sentBytes= */ report.receivedBytes()))
+                .orElse(new NodeInfo.DeviceState(gateway, node.expires(), null, 0, 0));
+        NodeStatus effective = node.isActive() ? status : describeStatus(node, context, Optional.empty());
+        return NodeInfo.of(node, effective, handshake, null, state, stale);
+    }
+
+    private static NodeStatus describeStatus(
+            Node node, RestApiDependencies context, Optional<LastHeartbeat> lastHeartbeat) {
+        NodePresenceTracker presence = context.presence();
+        String status = status(node, presence);
+        var recorded = node.status();
+        String by = recorded.by() == null ? null : describeActor(recorded.by());
+        if (!node.isActive()) {
+            return new NodeStatus(status, recorded.since(), recorded.cause(), recorded.until(), by);
+        }
+        String receivedBy = lastHeartbeat
+                .map(last -> "manager " + (last.by() == null ? context.self().text() : last.by()))
+                .orElse(null);
+        Instant silentSince = presence.silentSince(node.id());
+        return switch (presence.status(node.id())) {
+            case ONLINE -> {
+                Instant since = lastHeartbeat.map(LastHeartbeat::since).orElse(silentSince);
+                Optional<String> cloneWarning = context.cloneDetector().warningFor(node.id());
+                if (cloneWarning.isPresent()) {
+                    yield new NodeStatus(status, since, cloneWarning.get(), receivedBy);
+                }
+                yield since.isBefore(recorded.since())
+                        ? new NodeStatus(status, recorded.since(), recorded.cause(), by)
+                        : new NodeStatus(status, since, "sending heartbeats", receivedBy);
+            }
+            case SUSPECT ->
+                lastHeartbeat.isEmpty()
+                        ? new NodeStatus(status, silentSince, "no heartbeat yet", null)
+                        : new NodeStatus(
+                                status, silentSince.plus(SUSPECT_AFTER), silenceMessage(presence, node), receivedBy);
+            case OFFLINE ->
+                presence.tunnelDownReason(node.id())
+                        .map(reason -> new NodeStatus(status, silentSince, reason, receivedBy))
+                        .orElseGet(() -> new NodeStatus(
+                                status, silentSince.plus(OFFLINE_AFTER), silenceMessage(presence, node), receivedBy));
+        };
+    }
+
+    private static String silenceMessage(NodePresenceTracker presence, Node node) {
+        return "no heartbeat for " + presence.silence(node.id()).toSeconds() + " s";
+    }
+
+    private static String describeActor(Actor actor) {
+        return actor.kind().name().toLowerCase(Locale.ROOT) + " " + actor.label();
+    }
+
+    static String status(Node node, NodePresenceTracker presence) {
+        return switch (node.state()) {
+            case ACTIVE -> presence.status(node.id()).name().toLowerCase(Locale.ROOT);
+            case PENDING -> Status.PENDING.text();
+            case QUARANTINED -> Status.QUARANTINED.text();
+        };
+    }
+}

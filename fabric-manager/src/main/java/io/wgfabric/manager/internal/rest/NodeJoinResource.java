@@ -1,0 +1,70 @@
+package io.wgfabric.manager.internal.rest;
+
+import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.invalid;
+
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.manager.internal.rest.auth.AuthFilter;
+import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
+import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
+import io.wgfabric.manager.internal.rest.routing.RestExchange;
+import io.wgfabric.protocol.internal.wire.JoinRequest;
+import io.wgfabric.protocol.internal.wire.JoinResponse;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+
+/** REST endpoint at which a node joins the cluster. */
+final class NodeJoinResource {
+
+    private final RestApiDependencies context;
+    private final AsyncRestResponder support;
+    private final AuthFilter auth;
+    private final ManagerMetrics metrics;
+
+    NodeJoinResource(RestApiDependencies context, AsyncRestResponder support, AuthFilter auth, ManagerMetrics metrics) {
+        this.context = context;
+        this.support = support;
+        this.auth = auth;
+        this.metrics = metrics;
+    }
+
+    void join(RestExchange exchange) {
+        ApiCallerIdentity caller = exchange.caller();
+        JoinRequest request;
+        try {
+            request = parseRequest(exchange);
+        } catch (ProblemDetailsException e) {
+            auth.rateLimitAnonymous(caller);
+            throw e;
+        }
+        boolean validToken = context.admission().wouldAdmit(request.token());
+        if (!validToken) {
+            auth.rateLimitAnonymous(caller);
+        }
+        long startNanos = System.nanoTime();
+        exchange.noStore();
+        Executor verifier = validToken ? context.fabric().workers() : Runnable::run;
+        CompletionStage<JoinResponse> result = context.admission().join(request, caller.remoteAddress(), verifier);
+        support.respondAsync(exchange, result.whenComplete((response, failure) -> {
+            metrics.recordJoin(failure, System.nanoTime() - startNanos);
+            if (failure == null) {
+                NodeId node = response.node().id();
+                exchange.request().connection().markAuthenticated(node.text());
+            }
+        }));
+    }
+
+    private static JoinRequest parseRequest(RestExchange exchange) {
+        JoinRequest request = exchange.parseBody(JoinRequest.class);
+        if (request.request() == null
+                || request.token() == null
+                || request.role() == null
+                || request.keys() == null
+                || request.endpoints() == null
+                || request.certificateRequest() == null) {
+            throw invalid("join request is missing a required field; it needs 'request', 'token', 'role', 'keys',"
+                    + " 'endpoints' and 'certificateRequest'");
+        }
+        return request;
+    }
+}

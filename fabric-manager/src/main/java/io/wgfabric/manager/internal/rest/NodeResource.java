@@ -1,0 +1,435 @@
+package io.wgfabric.manager.internal.rest;
+
+import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.invalid;
+import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.rateLimited;
+import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.unavailable;
+
+import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandOutcome;
+import io.wgfabric.api.CommandRejectedException;
+import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.node.RemovedNode;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.Token;
+import io.wgfabric.core.internal.log.RaftMemberStatus;
+import io.wgfabric.core.internal.manager.RouteFailoverPlanner;
+import io.wgfabric.core.internal.presence.StaticPeerList;
+import io.wgfabric.core.internal.state.InternalCommand;
+import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
+import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
+import io.wgfabric.manager.internal.rest.routing.RestExchange;
+import io.wgfabric.manager.internal.rest.watch.NetmapStreamKeepalive;
+import io.wgfabric.protocol.internal.Timing;
+import io.wgfabric.protocol.internal.crypto.CryptoException;
+import io.wgfabric.protocol.internal.ratelimit.RateLimiter;
+import io.wgfabric.protocol.internal.wire.ApiProblemType;
+import io.wgfabric.protocol.internal.wire.ApiRequests;
+import io.wgfabric.protocol.internal.wire.ApiRequests.PublishKeyRequest;
+import io.wgfabric.protocol.internal.wire.ApiRequests.QuarantineRequest;
+import io.wgfabric.protocol.internal.wire.ApiRequests.RenameNodeRequest;
+import io.wgfabric.protocol.internal.wire.ApiRequests.SetHubRequest;
+import io.wgfabric.protocol.internal.wire.ApiRequests.SetRoutesRequest;
+import io.wgfabric.protocol.internal.wire.ApiRequests.SetTagsRequest;
+import io.wgfabric.protocol.internal.wire.ApiRequests.UpdateEndpointsRequest;
+import io.wgfabric.protocol.internal.wire.Heartbeat;
+import io.wgfabric.protocol.internal.wire.HeartbeatResponse;
+import io.wgfabric.protocol.internal.wire.NodeInfo;
+import io.wgfabric.protocol.internal.wire.PresharedKeyRequest;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.EnumSet;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** REST endpoints for cluster members, used by operators and by the nodes themselves. */
+final class NodeResource {
+
+    /** The maximum burst of updates that a node may make to its own record. */
+    static final int UPDATE_BURST = 20;
+
+    private static final double UPDATES_PER_SECOND = 1 / 30.0;
+
+    private static final Set<Token.State> USABLE_TOKEN_STATES =
+            EnumSet.of(Token.State.VALID, Token.State.NOT_YET_VALID);
+
+    private final RestApiDependencies context;
+    private final StaticPeerList staticPeerList;
+    private final AsyncRestResponder support;
+    private final NetmapUpdateSender broadcaster;
+    private final RateLimiter updateLimiter = new RateLimiter(System::nanoTime, UPDATE_BURST, UPDATES_PER_SECOND);
+
+    NodeResource(RestApiDependencies context, AsyncRestResponder support, NetmapUpdateSender broadcaster) {
+        this.broadcaster = broadcaster;
+        this.context = context;
+        staticPeerList = new StaticPeerList(context.presence());
+        this.support = support;
+    }
+
+    void list(RestExchange exchange) {
+        support.respondToRead(exchange, read -> {
+            Stream<ListEntry> entries = listEntries(read.view(), exchange.booleanParam("all"));
+            return exchange.page(
+                    read,
+                    entries,
+                    entry -> entry.id().text(),
+                    entry -> entry.row().get());
+        });
+    }
+
+    /** One entry in the paginated list of nodes. Its row is built only if it is on the requested page. */
+    private record ListEntry(NodeId id, Supplier<NodeInfo> row) {}
+
+    private Stream<ListEntry> listEntries(FabricStateView view, boolean includeRemoved) {
+        Stream<ListEntry> members = view.nodes().stream().map(node -> new ListEntry(node.id(), () -> row(node, null)));
+        if (!includeRemoved) {
+            return members;
+        }
+        Stream<ListEntry> removed =
+                view.removedNodes().stream().map(node -> new ListEntry(node.id(), () -> NodeInfoMapper.of(node)));
+        return Stream.concat(members, removed).sorted(Comparator.comparing(ListEntry::id));
+    }
+
+    private NodeInfo row(Node node, @Nullable Boolean stale) {
+        return NodeInfoMapper.of(node, context, stale);
+    }
+
+    void show(RestExchange exchange) {
+        String idOrName = exchange.pathParam("id");
+        support.respondToRead(
+                exchange,
+                support.readForCaller(exchange),
+                read -> findRemoved(read.view(), idOrName)
+                        .filter(removed -> exchange.booleanParam("all"))
+                        .map(NodeInfoMapper::of)
+                        .orElseGet(() -> row(find(read.view(), idOrName), read.staleFlag())));
+    }
+
+    void netmap(RestExchange exchange) {
+        exchange.markStale(support.isLeaderless());
+        FabricStateView view = context.fabric().view();
+        Optional<String> netmap = exchange.caller() instanceof ApiCallerIdentity.Member member
+                ? context.netmaps().signed(view, member.node().id())
+                : context.netmaps().signed(view);
+        String signed = netmap.orElseThrow(() -> unavailable("cluster is not initialized yet"));
+        exchange.sendBytes("application/jose", signed.getBytes(StandardCharsets.US_ASCII));
+    }
+
+    void heartbeat(RestExchange exchange) {
+        Endpoint observedEndpoint = null;
+        HeartbeatResponse.MonitoringAssignment duty = null;
+        boolean idleRequested = exchange.booleanParam("idle");
+        boolean idleGranted = false;
+        HeartbeatResponse.StaticPeers staticPeers = null;
+        if (exchange.caller() instanceof ApiCallerIdentity.Member member) {
+            NodeId node = member.node().id();
+            boolean onDemand = exchange.booleanParam("onDemand");
+            Heartbeat heartbeat = exchange.parseBody(Heartbeat.class).withOnDemand(onDemand);
+            duty = new RouteFailoverPlanner(context.fabric().view(), context.presence())
+                    .monitoringFor(member.node(), !support.isLeaderless());
+            Heartbeat.ForwardingReport carrying = heartbeat.carrying();
+            boolean reportTrusted = carrying == null
+                    || (duty != null
+                            && (member.node().isGateway() || carrying.devices().isEmpty()));
+            String source = member.actor().from();
+            context.presence()
+                    .recordHeartbeat(node, source, reportTrusted ? heartbeat : heartbeat.withoutForwardingReport());
+            context.cloneDetector().onHeartbeat(node, exchange.header(Heartbeat.PROGRAM_HEADER), source);
+            if (onDemand) {
+                staticPeers = staticPeerList.of(member.node(), context.fabric().view());
+            } else {
+                observedEndpoint = context.observedEndpoints().endpointOf(node).orElse(null);
+            }
+            if (member.node().isActive()) {
+                context.checkDrift(node, heartbeat, true);
+            }
+            // Subnet routers and gateways receive monitoring assignments only in heartbeat responses.
+            idleGranted = idleRequested
+                    && !RouteFailoverPlanner.mayNeedMonitoring(member.node())
+                    && broadcaster.requestProbes(
+                            node,
+                            heartbeat.hasOnlyIdlePairs()
+                                    ? NetmapStreamKeepalive.Mode.IDLE
+                                    : NetmapStreamKeepalive.Mode.ACTIVE);
+            // A TLS handshake for each heartbeat of an idle node would cost more than all the rest.
+            exchange.request().connection().keepOpenFor(Timing.IDLE_HEARTBEAT_INTERVAL);
+        }
+        exchange.sendJson(
+                200, new HeartbeatResponse(observedEndpoint, duty, idleRequested ? idleGranted : null, staticPeers));
+    }
+
+    void publishKey(RestExchange exchange) {
+        PublishKeyRequest body = exchange.parseBody(PublishKeyRequest.class);
+        update(exchange, node -> new InternalCommand.PublishKey(node, body.plane(), body.key()));
+    }
+
+    void presharedKeys(RestExchange exchange) {
+        PresharedKeyRequest body = exchange.parseBody(PresharedKeyRequest.class);
+        if (!(exchange.caller() instanceof ApiCallerIdentity.Member member)) {
+            throw new IllegalStateException("only a node that has joined the cluster can request pre-shared keys");
+        }
+        exchange.noStore();
+        try {
+            exchange.sendJson(200, context.preshared().issue(member.node().id(), body));
+        } catch (CryptoException e) {
+            throw secretsUnavailable();
+        }
+    }
+
+    static ProblemDetailsException secretsUnavailable() {
+        return unavailable("this manager cannot decrypt the cluster secrets right now; try another manager");
+    }
+
+    void updateEndpoints(RestExchange exchange) {
+        UpdateEndpointsRequest body = exchange.parseBody(UpdateEndpointsRequest.class);
+        if (exchange.caller() instanceof ApiCallerIdentity.Member member) {
+            // Two agents with the same identity would overwrite each other's updates every second, indefinitely.
+            context.cloneDetector().warningFor(member.node().id()).ifPresent(warning -> {
+                throw new ProblemDetailsException(409, ApiProblemType.NODE_IN_TWO_PLACES, "this node " + warning);
+            });
+        }
+        update(
+                exchange,
+                node -> node.endpoints().equals(body.endpoints()) && Objects.equals(node.services(), body.services()),
+                node -> new InternalCommand.UpdateNode(node, body.endpoints(), body.services()));
+    }
+
+    void setIpv6(RestExchange exchange) {
+        boolean enabled = exchange.parseBody(ApiRequests.SetIpv6Request.class).enabled();
+        update(exchange, node -> new InternalCommand.SetIpv6(node, enabled));
+    }
+
+    void rotate(RestExchange exchange) {
+        update(exchange, Command.RotateNodeKey::new);
+    }
+
+    void quarantine(RestExchange exchange) {
+        QuarantineRequest body = exchange.parseBody(QuarantineRequest.class);
+        String reason = body.reason();
+        if (reason.isBlank()) {
+            throw invalid("field 'reason' is required to quarantine a node");
+        }
+        Long seconds = body.seconds();
+        if (seconds != null && (seconds < 1 || seconds > ClusterLimits.MAX_QUARANTINE_DURATION.toSeconds())) {
+            throw invalid("field 'seconds' must be between 1 and " + ClusterLimits.MAX_QUARANTINE_DURATION.toSeconds());
+        }
+        Duration period = seconds == null ? null : Duration.ofSeconds(seconds);
+        update(exchange, node -> new Command.QuarantineNode(node, reason, period));
+    }
+
+    void approve(RestExchange exchange) {
+        update(exchange, Command.ApproveNode::new);
+    }
+
+    void renew(RestExchange exchange) {
+        update(exchange, Command.RenewNode::new);
+    }
+
+    void renewDevice(RestExchange exchange) {
+        long seconds = exchange.parseBody(ApiRequests.RenewDeviceRequest.class).ttlSeconds();
+        Duration ttl = seconds == 0 ? null : Duration.ofSeconds(seconds);
+        update(exchange, device -> new Command.RenewDevice(device, ttl));
+    }
+
+    void rename(RestExchange exchange) {
+        RenameNodeRequest body = exchange.parseBody(RenameNodeRequest.class);
+        update(exchange, node -> new Command.RenameNode(node, body.name()));
+    }
+
+    void setTags(RestExchange exchange) {
+        SetTagsRequest body = exchange.parseBody(SetTagsRequest.class);
+        update(exchange, node -> new Command.TagNode(node, body.tags()));
+    }
+
+    void setHub(RestExchange exchange) {
+        SetHubRequest body = exchange.parseBody(SetHubRequest.class);
+        update(exchange, node -> new Command.SetHub(node, body.hub()));
+    }
+
+    void advertiseRoutes(RestExchange exchange) {
+        SetRoutesRequest body = exchange.parseBody(SetRoutesRequest.class);
+        update(
+                exchange,
+                node -> node.routing().offered().equals(body.networks()),
+                node -> new InternalCommand.OfferRoutes(node, body.networks()));
+    }
+
+    void approveRoutes(RestExchange exchange) {
+        SetRoutesRequest body = exchange.parseBody(SetRoutesRequest.class);
+        boolean sameSite = exchange.booleanParam("same-site");
+        update(exchange, node -> new Command.ApproveRoutes(node, body.networks(), sameSite));
+    }
+
+    void release(RestExchange exchange) {
+        update(exchange, Command.ReleaseNode::new);
+    }
+
+    /**
+     * Removes a node from the cluster. Unless {@code keep-token} is set, also revokes the node's join token to prevent
+     * a rejoin.
+     */
+    void remove(RestExchange exchange) {
+        ApiCallerIdentity caller = exchange.caller();
+        RequestId requestId = exchange.requestId();
+        String idOrName = exchange.pathParam("id");
+        String reason = exchange.queryParam("reason");
+        boolean keepToken = exchange.booleanParam("keep-token");
+        support.respondNoContent(exchange, resolveId(idOrName).thenCompose(node -> {
+            requireQuorumWithout(node);
+            boolean isSelf = caller instanceof ApiCallerIdentity.Member member
+                    && member.node().id().equals(node);
+            Command remove = new Command.RemoveNode(
+                    node, reason != null && !reason.isBlank() ? reason : isSelf ? "left" : "removed");
+            CompletionStage<Void> revocation = isSelf || keepToken
+                    ? CompletableFuture.completedFuture(null)
+                    : context.fabric()
+                            .dryRun(caller.actor(), requestId, remove)
+                            .thenCompose(outcome -> outcome instanceof CommandOutcome.Accepted
+                                    ? revokeTokenOf(context.fabric().view(), node, caller.actor())
+                                    : CompletableFuture.completedFuture(null));
+            return revocation
+                    .thenCompose(ignored -> context.fabric().submit(caller.actor(), requestId, remove))
+                    .thenApply(CommandOutcome::orThrow);
+        }));
+    }
+
+    private CompletionStage<Void> revokeTokenOf(FabricStateView view, NodeId node, Actor actor) {
+        Optional<TokenId> usableToken = view.node(node)
+                .map(Node::token)
+                .flatMap(view::token)
+                .filter(token -> USABLE_TOKEN_STATES.contains(
+                        token.stateAt(context.fabric().time())))
+                .map(Token::id);
+        if (usableToken.isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        RequestId requestId = new RequestId("remove:" + node + ":" + usableToken.get());
+        Command revoke = new Command.RevokeToken(usableToken.get(), false);
+        return context.fabric().submit(actor, requestId, revoke).thenAccept(CommandOutcome::orThrow);
+    }
+
+    /**
+     * Checks that the remaining managers have a quorum without this node. Otherwise they could commit nothing after the
+     * removal, not even a new manager. A retry after the node is gone is left to the command.
+     */
+    private void requireQuorumWithout(NodeId node) {
+        RaftMemberStatus log = context.fabric().log().status();
+        String member = node.equals(context.self()) ? log.self() : node.text();
+        if (log.voters().size() < 2
+                || !log.voters().contains(member)
+                || context.fabric().view().node(node).isEmpty()) {
+            return;
+        }
+        int remaining = log.voters().size() - 1;
+        long connected = log.voters().stream()
+                .filter(voter -> !voter.equals(member) && log.connected().contains(voter))
+                .count();
+        int quorum = remaining / 2 + 1;
+        if (connected < quorum) {
+            throw new ProblemDetailsException(
+                    409,
+                    ApiProblemType.QUORUM_AT_RISK,
+                    "removing this manager would lose quorum: " + connected + " of the " + remaining
+                            + " remaining voters are connected, " + quorum
+                            + " required; reconnect or remove the unreachable managers first");
+        }
+    }
+
+    private void rateLimitUpdate(Node node) {
+        if (!updateLimiter.tryAcquire(node.id().text())) {
+            throw rateLimited(
+                    "node " + node.name() + " is updated too often; retry later. If the node's disk was cloned,"
+                            + " two hosts share its identity and one of them must join as a new node");
+        }
+    }
+
+    /**
+     * Updates data that a node reports about itself. Skips the write if nothing has changed. Every write is audited and
+     * sent to all nodes.
+     */
+    private void update(RestExchange exchange, Predicate<Node> isUnchanged, Function<NodeId, Command> command) {
+        String idOrName = exchange.pathParam("id");
+        Function<NodeId, CompletionStage<NodeId>> submit = submitter(exchange, command);
+        respondWithNode(exchange, support.readLatest().thenCompose(read -> {
+            Node current = find(read.view(), idOrName);
+            if (!read.stale() && isUnchanged.test(current)) {
+                return CompletableFuture.completedFuture(current.id());
+            }
+            rateLimitUpdate(current);
+            return submit.apply(current.id());
+        }));
+    }
+
+    private void update(RestExchange exchange, Function<NodeId, Command> command) {
+        Function<NodeId, CompletionStage<NodeId>> submit = submitter(exchange, command);
+        respondWithNode(exchange, resolveId(exchange.pathParam("id")).thenCompose(submit));
+    }
+
+    private Function<NodeId, CompletionStage<NodeId>> submitter(
+            RestExchange exchange, Function<NodeId, Command> command) {
+        RequestId requestId = exchange.requestId();
+        return node -> context.fabric()
+                .submit(exchange.actor(), requestId, command.apply(node))
+                .thenApply(CommandOutcome::orThrow)
+                .thenApply(accepted -> node);
+    }
+
+    private void respondWithNode(RestExchange exchange, CompletionStage<NodeId> changed) {
+        support.respondAsync(
+                exchange, changed, 200, node -> row(find(context.fabric().view(), node.text()), null));
+    }
+
+    /**
+     * Resolves a node ID or name to an ID. A name is looked up in the latest state. An ID is returned unchecked and
+     * validated by the command, so that a retried removal gets the original response.
+     */
+    private CompletionStage<NodeId> resolveId(String idOrName) {
+        return NodeId.isValid(idOrName)
+                ? CompletableFuture.completedFuture(new NodeId(idOrName))
+                : support.readLatest()
+                        .thenApply(read -> find(read.view(), idOrName).id());
+    }
+
+    static Node find(FabricStateView view, String idOrName) {
+        Optional<Node> node = NodeId.isValid(idOrName) ? view.node(new NodeId(idOrName)) : findByName(view, idOrName);
+        return node.orElseThrow(() -> new CommandRejectedException(
+                new CommandRejection(CommandRejection.Reason.NODE_UNKNOWN, "node not found; see 'fabric node list'")));
+    }
+
+    /** Finds a removed node by ID or name. Returns the latest match, or empty if a current node has that name. */
+    private static Optional<RemovedNode> findRemoved(FabricStateView view, String idOrName) {
+        if (NodeId.isValid(idOrName)) {
+            return view.removedNode(new NodeId(idOrName));
+        }
+        return findByName(view, idOrName).isPresent()
+                ? Optional.empty()
+                : view.removedNodes().stream()
+                        .filter(removed -> removed.node().name().text().equals(idOrName))
+                        .reduce((older, newer) -> newer);
+    }
+
+    private static Optional<Node> findByName(FabricStateView view, String idOrName) {
+        try {
+            return view.node(new NodeName(idOrName));
+        } catch (IllegalArgumentException e) {
+            return Optional.empty();
+        }
+    }
+}

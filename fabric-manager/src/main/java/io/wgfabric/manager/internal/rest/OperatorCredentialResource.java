@@ -1,0 +1,90 @@
+package io.wgfabric.manager.internal.rest;
+
+import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.validated;
+
+import io.wgfabric.api.Command.CreateOperator;
+import io.wgfabric.api.Command.RevokeOperator;
+import io.wgfabric.api.CommandOutcome;
+import io.wgfabric.api.CommandRejectedException;
+import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.common.OperatorId;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.node.ManagerEndpoints;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.security.Operator;
+import io.wgfabric.core.internal.manager.ClusterKeyring;
+import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.RestExchange;
+import io.wgfabric.protocol.internal.crypto.Certificates;
+import io.wgfabric.protocol.internal.wire.ApiRequests.CreateOperatorRequest;
+import io.wgfabric.protocol.internal.wire.CreateOperatorResponse;
+import io.wgfabric.protocol.internal.wire.OperatorInfo;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+
+/** REST endpoints for operator credentials. */
+final class OperatorCredentialResource {
+
+    private final RestApiDependencies context;
+    private final AsyncRestResponder support;
+
+    OperatorCredentialResource(RestApiDependencies context, AsyncRestResponder support) {
+        this.context = context;
+        this.support = support;
+    }
+
+    void create(RestExchange exchange) {
+        Operator operator = validated(exchange.parseBody(CreateOperatorRequest.class)::operator);
+        support.respondToCommand(exchange, new CreateOperator(operator), 201, view -> createdResponse(operator, view));
+    }
+
+    void list(RestExchange exchange) {
+        support.respondToRead(exchange, read -> {
+            Stream<Operator> operators = read.view().operators().stream();
+            return exchange.page(read, operators, operator -> operator.id().text(), OperatorInfo::of);
+        });
+    }
+
+    void revoke(RestExchange exchange) {
+        RequestId requestId = exchange.requestId();
+        CompletionStage<CommandOutcome> outcome = resolveId(exchange.pathParam("operator"))
+                .thenCompose(id -> context.fabric().submit(exchange.actor(), requestId, new RevokeOperator(id)));
+        support.respondNoContent(exchange, outcome.thenApply(CommandOutcome::orThrow));
+    }
+
+    /** Resolves an operator ID or name. An ID is not checked, so that a retried command gets the original response. */
+    private CompletionStage<OperatorId> resolveId(String idOrName) {
+        return OperatorId.isValid(idOrName)
+                ? CompletableFuture.completedFuture(new OperatorId(idOrName))
+                : support.readLatest().thenApply(read -> findByName(read.view(), idOrName));
+    }
+
+    private static OperatorId findByName(FabricStateView view, String name) {
+        return view.operators().stream()
+                .filter(operator -> operator.name().equals(name))
+                .map(Operator::id)
+                .findFirst()
+                .orElseThrow(() -> new CommandRejectedException(new CommandRejection(
+                        Reason.OPERATOR_UNKNOWN, "operator not found; see 'fabric operator list'")));
+    }
+
+    private CreateOperatorResponse createdResponse(Operator operator, FabricStateView view) {
+        ClusterKeyring keyring = context.keyring();
+        return new CreateOperatorResponse(
+                operator.id(),
+                operator.name(),
+                operator.access().text(),
+                keyring.cluster(),
+                view.managers().stream()
+                        .filter(Node::isActive)
+                        .map(Node::services)
+                        .filter(Objects::nonNull)
+                        .map(ManagerEndpoints::api)
+                        .toList(),
+                Certificates.encode(keyring.ca().certificate()));
+    }
+}

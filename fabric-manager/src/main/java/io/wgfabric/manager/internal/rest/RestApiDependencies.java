@@ -1,0 +1,58 @@
+package io.wgfabric.manager.internal.rest;
+
+import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.core.AgentlessDeviceService;
+import io.wgfabric.core.NodeJoinService;
+import io.wgfabric.core.TokenIssuer;
+import io.wgfabric.core.internal.manager.ClusterKeyring;
+import io.wgfabric.core.internal.manager.NetmapPublisher;
+import io.wgfabric.core.internal.manager.PresharedKeyIssuer;
+import io.wgfabric.core.internal.manager.RejectedRequestAuditor;
+import io.wgfabric.core.internal.manager.SealingKeyRotation;
+import io.wgfabric.core.internal.manager.SigningKeyRotation;
+import io.wgfabric.core.internal.presence.NodePresenceTracker;
+import io.wgfabric.core.internal.presence.OutdatedNetmapDetector;
+import io.wgfabric.core.internal.replica.FabricStateReplica;
+import io.wgfabric.manager.internal.relay.RelayKeyIssuer;
+import io.wgfabric.protocol.internal.wire.Heartbeat;
+import java.time.InstantSource;
+
+/** The manager services on which the REST API depends. The clock gives the time on which the managers agree. */
+public record RestApiDependencies(
+        FabricStateReplica fabric,
+        ClusterKeyring keyring,
+        NodeJoinService admission,
+        TokenIssuer tokens,
+        SealingKeyRotation sealing,
+        SigningKeyRotation signing,
+        PresharedKeyIssuer preshared,
+        RelayKeyIssuer relayKeys,
+        AgentlessDeviceService devices,
+        NetmapPublisher netmaps,
+        RejectedRequestAuditor refusals,
+        NodePresenceTracker presence,
+        ObservedPeerEndpoints observedEndpoints,
+        OutdatedNetmapDetector drift,
+        NodeId self,
+        InstantSource clock) {
+
+    /** Returns the advertised {@code HOST:PORT} of this manager's REST API. */
+    String apiAddress() {
+        return fabric.view().node(self).map(Node::services).orElseThrow().api();
+    }
+
+    ClonedNodeDetector cloneDetector() {
+        return observedEndpoints.cloneDetector();
+    }
+
+    /** Compares the netmap version in a node's heartbeat with this manager's version. */
+    public void checkDrift(NodeId node, Heartbeat heartbeat, boolean direct) {
+        FabricStateView view = fabric.view();
+        netmaps.at(view, node, StateVersion.NONE)
+                .ifPresent(published ->
+                        drift.onHeartbeat(node, heartbeat, direct, published, view.stateVersion(), presence.now()));
+    }
+}

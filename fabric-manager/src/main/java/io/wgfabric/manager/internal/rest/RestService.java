@@ -1,0 +1,229 @@
+package io.wgfabric.manager.internal.rest;
+
+import io.wgfabric.core.internal.manager.IdentityProviderStore;
+import io.wgfabric.manager.http.RequestHandler;
+import io.wgfabric.manager.http.RestRequest;
+import io.wgfabric.manager.http.RestResponse;
+import io.wgfabric.manager.internal.relay.Relay;
+import io.wgfabric.manager.internal.rest.auth.AuthFilter;
+import io.wgfabric.manager.internal.rest.auth.OidcAuthenticator;
+import io.wgfabric.manager.internal.rest.auth.WebUiSessionStore;
+import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
+import io.wgfabric.manager.internal.rest.routing.ApiRoute;
+import io.wgfabric.manager.internal.rest.routing.ProblemDetails;
+import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
+import io.wgfabric.manager.internal.rest.routing.RequestRouter;
+import io.wgfabric.manager.internal.rest.routing.RestExchange;
+import io.wgfabric.protocol.internal.client.ControlPlaneClient;
+import io.wgfabric.protocol.internal.crypto.ClusterTrustManager;
+import io.wgfabric.protocol.internal.ratelimit.RateLimiter;
+import io.wgfabric.protocol.internal.wire.ApiProblemType;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.IntSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A manager's REST API, independent of the HTTP server. It routes each request, authorizes the caller and produces the
+ * response. Thread-safe.
+ */
+public final class RestService implements RequestHandler, AutoCloseable {
+    /** The headers that make a browser treat a response as plain data if it is ever tricked into displaying it. */
+    public static final Map<String, String> SECURITY_HEADERS = Map.of(
+            "X-Content-Type-Options",
+            "nosniff",
+            "Content-Security-Policy",
+            "default-src 'none'; frame-ancestors 'none'");
+
+    /** The maximum number of open netmap streams. At 32 KiB each, they fill at most half of the heap. */
+    public static final int MAX_STREAMS =
+            (int) Math.min(Integer.MAX_VALUE / 2, Runtime.getRuntime().maxMemory() / 2 / (32 << 10));
+
+    /**
+     * The URL paths that are exempt from the per-IP rate limit. Otherwise one client could block them for others at the
+     * same IP address. A failed health check restarts the manager, and a join or refresh is counted only after its
+     * token is checked.
+     */
+    private static final Set<String> RATE_LIMIT_EXEMPT_PATHS =
+            Set.of("/healthz", "/readyz", "/v1/join", "/v1/sign-in/token");
+
+    /** The HTTP date format (RFC 9110 section 5.6.7). */
+    private static final DateTimeFormatter HTTP_DATE = DateTimeFormatter.ofPattern(
+                    "EEE, dd MMM yyyy HH:mm:ss 'GMT'", Locale.ENGLISH)
+            .withZone(ZoneOffset.UTC);
+
+    private static final Logger LOGGER = System.getLogger(RestService.class.getName());
+
+    private final RestApiDependencies context;
+    private final AuthFilter auth;
+    private final OidcAuthenticator oidc;
+    private final NetmapUpdateSender broadcaster;
+    private final Relay relay;
+    private final ManagerMetrics metrics;
+    private final RestRouteTable routes;
+    private final RequestRouter router;
+
+    /** Creates the REST service. It subscribes to cluster state changes until it is closed. */
+    public RestService(RestApiDependencies context) {
+        this(
+                context,
+                NetmapUpdateSender.STALL_TIMEOUT,
+                new RateLimiter(System::nanoTime, AuthFilter.ANONYMOUS_BURST, AuthFilter.ANONYMOUS_PER_SECOND),
+                MAX_STREAMS);
+    }
+
+    RestService(RestApiDependencies context, Duration stallTimeout, RateLimiter anonymousLimiter, int maxStreams) {
+        this.context = context;
+        ClusterTrustManager trust = new ClusterTrustManager(
+                context.keyring()::trustBundle, context.keyring().cluster(), identity -> true, context.clock());
+        WebUiSessionStore sessions = new WebUiSessionStore(context.clock());
+        oidc = new OidcAuthenticator(new IdentityProviderStore(context.fabric(), context.keyring()), context.clock());
+        auth = new AuthFilter(
+                context.fabric(), trust, context.refusals(), anonymousLimiter, sessions, oidc, context.clock());
+        broadcaster = new NetmapUpdateSender(context, stallTimeout, maxStreams);
+        relay = new Relay(
+                context.fabric()::view, context.relayKeys(), Relay.DEFAULT_BYTES_PER_SECOND, broadcaster::sendDeferred);
+        metrics = new ManagerMetrics(context, broadcaster::size, relay);
+        routes = new RestRouteTable(
+                context, auth, sessions, oidc, metrics, broadcaster, new RelayResource(relay, context.relayKeys()));
+        router = new RequestRouter(routes.all());
+    }
+
+    /** Returns the relay, which this service closes. It accepts only HTTP until it is made to listen on UDP. */
+    public Relay relay() {
+        return relay;
+    }
+
+    /** Returns the routes that the OpenAPI document describes: all but the files of the web UI. */
+    List<ApiRoute> apiRoutes() {
+        return routes.apiRoutes();
+    }
+
+    public RestApiDependencies context() {
+        return context;
+    }
+
+    @Override
+    public CompletionStage<RestResponse> handle(RestRequest request) {
+        Map<String, String> headers = new LinkedHashMap<>(SECURITY_HEADERS);
+        // Clients compare their clocks with the one used to validate certificates and tokens.
+        headers.put("Date", HTTP_DATE.format(context.clock().instant()));
+        return CompletableFuture.completedFuture(request)
+                .thenCompose(received -> route(received, headers))
+                .exceptionally(failure -> reject(request, failure))
+                .thenApply(response -> {
+                    headers.putAll(response.headers());
+                    return new RestResponse(response.status(), headers, response.body(), response.stream());
+                });
+    }
+
+    private CompletionStage<RestResponse> route(RestRequest request, Map<String, String> headers) {
+        if (request.body().length > MAX_BODY_BYTES) {
+            throw new ProblemDetailsException(ProblemDetails.ofHttp(413));
+        }
+        RequestRouter.RouteMatch match = router.find(request.method(), request.path());
+        if (match == null) {
+            SortedSet<String> allowed = router.allowedMethods(request.path());
+            if (!allowed.isEmpty()) {
+                headers.put("Allow", String.join(", ", allowed));
+            }
+            throw new ProblemDetailsException(ProblemDetails.ofHttp(allowed.isEmpty() ? 404 : 405));
+        }
+        long startNanos = System.nanoTime();
+        String authorization = request.headers().apply("Authorization");
+        String session = authorization == null ? RestExchange.cookie(request, WebUiSessionStore.COOKIE) : null;
+
+        boolean exempt = RATE_LIMIT_EXEMPT_PATHS.contains(match.route().path());
+        return auth.authenticate(request.certificates(), authorization, session, request.remoteAddress(), exempt)
+                .thenCompose(caller -> dispatch(request, match, caller, session, headers))
+                .exceptionally(failure -> reject(request, failure))
+                .thenApply(response -> {
+                    if (response.stream() == null && request.bodyStream() == null) {
+                        long nanos = System.nanoTime() - startNanos;
+                        metrics.recordRequest(request.method(), match.route().path(), response.status(), nanos);
+                    }
+                    return response;
+                });
+    }
+
+    private CompletionStage<RestResponse> dispatch(
+            RestRequest request,
+            RequestRouter.RouteMatch match,
+            ApiCallerIdentity caller,
+            @Nullable String session,
+            Map<String, String> headers) {
+        ApiRoute route = match.route();
+        RestExchange exchange = new RestExchange(request, match.parameters(), caller, headers);
+        if (session != null && caller instanceof ApiCallerIdentity.ApiUser) {
+            auth.requireSameOrigin(exchange, caller, route.name());
+        }
+        auth.authorize(route.allowed(), caller, match.parameters().get("id"), route.name());
+        if (!route.method().equals(ApiRoute.GET)) {
+            auth.rateLimitWrite(caller);
+        }
+        if (caller instanceof ApiCallerIdentity.ApiUser) {
+            exchange.header(ControlPlaneClient.MANAGERS_HEADER, routes.managerApis());
+        }
+        String callerId = caller.id();
+        if (callerId != null) {
+            request.connection().markAuthenticated(callerId);
+        }
+        route.handler().accept(exchange);
+        return exchange.response();
+    }
+
+    private RestResponse reject(RestRequest request, Throwable failure) {
+        ProblemDetails problem = ProblemDetails.of(failure);
+        if (problem.slug().equals(ApiProblemType.INTERNAL.slug())) {
+            LOGGER.log(Level.ERROR, "Failed to handle " + request, ProblemDetails.unwrap(failure));
+        }
+        return reject(problem.withManagerNames(context.fabric().view()));
+    }
+
+    /**
+     * Returns the error response for a rejected request. Also counts the rejection, whether it came from this service
+     * or from the HTTP server.
+     */
+    public RestResponse reject(ProblemDetails problem) {
+        metrics.recordRejection(problem.slug());
+        return problem.toResponse();
+    }
+
+    @Override
+    public Optional<String> callerId(RestRequest request) {
+        return auth.callerId(
+                request.certificates(),
+                request.headers().apply("Authorization"),
+                RestExchange.cookie(request, WebUiSessionStore.COOKIE),
+                request.remoteAddress());
+    }
+
+    /** Counts a connection that the server closed for exceeding a limit. */
+    public void recordDroppedConnection() {
+        metrics.recordDroppedConnection();
+    }
+
+    public void registerUnauthenticatedGauge(IntSupplier count) {
+        metrics.registerUnauthenticatedGauge(count);
+    }
+
+    @Override
+    public void close() {
+        broadcaster.close();
+        relay.close();
+        oidc.close();
+        metrics.close();
+    }
+}

@@ -1,0 +1,88 @@
+package io.wgfabric.manager.internal.rest;
+
+import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.validated;
+
+import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.api.security.SigningKeyVersions;
+import io.wgfabric.core.internal.crypto.PemFiles;
+import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.RestExchange;
+import io.wgfabric.protocol.internal.crypto.TrustBundle;
+import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.wire.ApiRequests.RetireKeyRequest;
+import io.wgfabric.protocol.internal.wire.CaBundle;
+import io.wgfabric.protocol.internal.wire.SigningKeyInfo;
+import io.wgfabric.protocol.internal.wire.SigningKeyInfo.State;
+import java.util.Comparator;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+
+/** REST endpoints for the keys that sign join tokens, netmaps and certificates. */
+final class SigningKeyResource {
+
+    private final RestApiDependencies context;
+    private final AsyncRestResponder support;
+
+    SigningKeyResource(RestApiDependencies context, AsyncRestResponder support) {
+        this.context = context;
+        this.support = support;
+    }
+
+    void list(RestExchange exchange) {
+        support.respondToRead(exchange, read -> {
+            FabricStateView view = read.view();
+            Stream<SigningKeyType> keys =
+                    Stream.of(SigningKeyType.values()).sorted(Comparator.comparing(SigningKeyType::text));
+            return exchange.page(
+                    read, keys, SigningKeyType::text, key -> row(key, view.signingKeyGenerations(key), view));
+        });
+    }
+
+    void caBundle(RestExchange exchange) {
+        support.respondToRead(
+                exchange,
+                read -> new CaBundle(PemFiles.format(
+                        TrustBundle.of(Netmap.caCertificates(read.view())).trustedCas())));
+    }
+
+    void rotate(RestExchange exchange) {
+        SigningKeyType key = parseKey(exchange);
+        respond(exchange, key, context.signing().rotate(exchange.actor(), exchange.requestId(), key));
+    }
+
+    private void respond(RestExchange exchange, SigningKeyType key, CompletionStage<SigningKeyVersions> change) {
+        support.respondAsync(
+                exchange, change, 200, keys -> row(key, keys, context.fabric().view()));
+    }
+
+    void retire(RestExchange exchange) {
+        SigningKeyType key = parseKey(exchange);
+        int generation = exchange.parseBody(RetireKeyRequest.class).generation();
+        respond(exchange, key, context.signing().retire(exchange.actor(), exchange.requestId(), key, generation));
+    }
+
+    private static SigningKeyType parseKey(RestExchange exchange) {
+        return validated(() -> SigningKeyType.parse(exchange.pathParam("key")));
+    }
+
+    private SigningKeyInfo row(SigningKeyType key, SigningKeyVersions keys, FabricStateView view) {
+        Integer outdatedNodes = key == SigningKeyType.AUTHORITY ? countOutdatedNodes(keys.used(), view) : null;
+        State state = keys.isStable() ? State.AT_REST : keys.used() < keys.newest() ? State.NEXT_KNOWN : State.OLD_KEPT;
+        return new SigningKeyInfo(
+                key.text(), state.text(), keys.oldest(), keys.used(), keys.newest(), keys.since(), outdatedNodes);
+    }
+
+    /**
+     * Counts the nodes that may still use a certificate from an old CA. Their heartbeats have not reported a
+     * certificate from the active CA.
+     */
+    private int countOutdatedNodes(Integer activeGeneration, FabricStateView view) {
+        return (int) view.nodes().stream()
+                .filter(node -> !node.isDevice())
+                .map(node -> context.presence().last(node.id()))
+                .filter(last -> last.isEmpty()
+                        || !activeGeneration.equals(last.get().heartbeat().authority()))
+                .count();
+    }
+}

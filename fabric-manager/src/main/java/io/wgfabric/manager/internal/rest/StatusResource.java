@@ -1,0 +1,352 @@
+package io.wgfabric.manager.internal.rest;
+
+import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.unavailable;
+
+import io.wgfabric.api.AuditEntry;
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.Event;
+import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.node.ManagerEndpoints;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.security.Operator;
+import io.wgfabric.core.internal.log.RaftMemberStatus;
+import io.wgfabric.core.internal.presence.ClusterClock;
+import io.wgfabric.core.internal.state.model.AuditLogHashChain;
+import io.wgfabric.manager.internal.rest.audit.AuditSearch;
+import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
+import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.RestExchange;
+import io.wgfabric.protocol.internal.BuildVersion;
+import io.wgfabric.protocol.internal.FeatureLevels;
+import io.wgfabric.protocol.internal.wire.ApiResponses.AuditPage;
+import io.wgfabric.protocol.internal.wire.ApiResponses.HealthResponse;
+import io.wgfabric.protocol.internal.wire.ApiResponses.SealingKeyRotationResponse;
+import io.wgfabric.protocol.internal.wire.ApiResponses.SetTimeResponse;
+import io.wgfabric.protocol.internal.wire.AuditEntryInfo;
+import io.wgfabric.protocol.internal.wire.ClusterTimeInfo;
+import io.wgfabric.protocol.internal.wire.NodeInfo;
+import io.wgfabric.protocol.internal.wire.RaftRole;
+import io.wgfabric.protocol.internal.wire.StatusResponse;
+import io.wgfabric.protocol.internal.wire.StatusResponse.ManagerInfo;
+import io.wgfabric.protocol.internal.wire.StatusResponse.ManagerRef;
+import io.wgfabric.protocol.internal.wire.StatusResponse.ManagerRole;
+import io.wgfabric.protocol.internal.wire.StatusResponse.RaftInfo;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** REST endpoints for cluster status, health checks and the audit log. */
+final class StatusResource {
+    private static final int DEFAULT_AUDIT_LIMIT = 100;
+    private static final int MAX_AUDIT_LIMIT = 1_000;
+
+    /** The hash of the replicated state at one version. Cached, because it is expensive to compute. */
+    private record StateDigest(StateVersion version, String hex) {
+        static StateDigest of(FabricStateView view) {
+            return new StateDigest(view.stateVersion(), view.digest().hex());
+        }
+    }
+
+    private final RestApiDependencies context;
+    private final AsyncRestResponder support;
+    private final PolicyProblemDetector policyProblems = new PolicyProblemDetector();
+    private final AtomicBoolean digesting = new AtomicBoolean();
+    private volatile @Nullable StateDigest latestDigest;
+
+    StatusResource(RestApiDependencies context, AsyncRestResponder support) {
+        this.context = context;
+        this.support = support;
+    }
+
+    void status(RestExchange exchange) {
+        boolean exact = exchange.booleanParam("exact")
+                && exchange.caller() instanceof ApiCallerIdentity.ApiUser user
+                && user.access() == Operator.AccessLevel.ADMIN;
+        support.respondToRead(
+                exchange, support.readForCaller(exchange), read -> toResponse(read, exact, exchange.caller()));
+    }
+
+    private RaftMemberStatus logStatus() {
+        return context.fabric().log().status();
+    }
+
+    private StatusResponse toResponse(AsyncRestResponder.ReadResult read, boolean exact, ApiCallerIdentity caller) {
+        FabricStateView view = read.view();
+        StateDigest digest = exact ? StateDigest.of(view) : digest(view);
+        RaftMemberStatus log = logStatus();
+        Cluster cluster = view.cluster().orElseThrow(() -> unavailable("cluster is not initialized yet"));
+        return new StatusResponse(
+                cluster.id(),
+                view.node(context.self())
+                        .map(StatusResource::ref)
+                        .orElseThrow(() -> unavailable("this manager is no longer a member of the cluster")),
+                leader(view, log).map(StatusResource::ref).orElse(null),
+                cluster.level(),
+                cluster.epoch(),
+                view.sealingKeyState().generation(),
+                view.revision(),
+                digest == null ? null : digest.hex(),
+                digest == null || digest.version().equals(view.stateVersion())
+                        ? null
+                        : digest.version().revision(),
+                read.staleFlag(),
+                view.nodes().stream()
+                        .filter(Node::isManager)
+                        .map(node -> row(node, log))
+                        .toList(),
+                log.voters().stream().map(id -> nodeId(id, log)).toList(),
+                countByStatus(context, view),
+                view.tokens().size(),
+                cluster.pools(),
+                context.fabric().log().engine(),
+                new RaftInfo(log.role().text(), log.generation(), log.term(), log.commitIndex(), log.appliedIndex()),
+                time(view, context.fabric().clock()),
+                caller.isPeer() ? null : policyProblems.detect(cluster, view),
+                BuildVersion.text());
+    }
+
+    private static ManagerRef ref(Node node) {
+        return new ManagerRef(node.id(), node.name());
+    }
+
+    /** Returns the node ID of a Raft member. An in-process log uses a different name for its only member. */
+    private String nodeId(String member, RaftMemberStatus log) {
+        return member.equals(log.self()) ? context.self().text() : member;
+    }
+
+    private Optional<Node> leader(FabricStateView view, RaftMemberStatus log) {
+        return Optional.ofNullable(log.leader())
+                .map(member -> nodeId(member, log))
+                .filter(NodeId::isValid)
+                .flatMap(id -> view.node(new NodeId(id)));
+    }
+
+    private ManagerInfo row(Node node, RaftMemberStatus log) {
+        ManagerEndpoints services = node.services();
+        return new ManagerInfo(
+                node.id(),
+                node.name(),
+                role(node, log).text(),
+                services == null ? "" : services.api(),
+                NodeInfoMapper.status(node, context.presence()),
+                services == null ? FeatureLevels.OLDEST_SUPPORTED : services.maxFeatureLevel(),
+                context.presence().hasTunnel(node.id()));
+    }
+
+    private ManagerRole role(Node node, RaftMemberStatus log) {
+        String member =
+                node.id().equals(context.self()) ? log.self() : node.id().text();
+        if (!node.isActive()) {
+            return ManagerRole.QUARANTINED;
+        }
+        if (!log.connected().contains(member)) {
+            return ManagerRole.UNREACHABLE;
+        }
+        if (!log.voters().contains(member)) {
+            return ManagerRole.LEARNER;
+        }
+        return member.equals(log.leader()) ? ManagerRole.LEADER : ManagerRole.FOLLOWER;
+    }
+
+    static SortedMap<String, Integer> countByStatus(RestApiDependencies context, FabricStateView view) {
+        TreeMap<String, Integer> counts = new TreeMap<>();
+        EnumSet.complementOf(EnumSet.of(NodeInfo.Status.REMOVED)).forEach(status -> counts.put(status.text(), 0));
+        for (Node node : view.nodes()) {
+            // Skip active devices: a phone that is switched off must not trigger an alert.
+            if (!node.isDevice() || !node.isActive()) {
+                counts.merge(NodeInfoMapper.status(node, context.presence()), 1, Integer::sum);
+            }
+        }
+        counts.put("total", counts.values().stream().mapToInt(count -> count).sum());
+        return counts;
+    }
+
+    /** Returns the latest known hash of the replicated state. A large state is hashed in the background. */
+    private @Nullable StateDigest digest(FabricStateView view) {
+        StateDigest cached = latestDigest;
+        FabricStateView comparable = context.fabric().digestView().orElse(null);
+        if (comparable == null || (cached != null && cached.version().equals(comparable.stateVersion()))) {
+            return cached;
+        }
+        if (!comparable.stateVersion().isBefore(view.stateVersion())) {
+            cached = StateDigest.of(comparable);
+            latestDigest = cached;
+        } else if (!digesting.getAndSet(true)) {
+            var unused = CompletableFuture.runAsync(() -> latestDigest = StateDigest.of(comparable))
+                    .whenComplete((ignored, failure) -> digesting.set(false));
+        }
+        return cached;
+    }
+
+    void rotateSealingKey(RestExchange exchange) {
+        support.respondAsync(
+                exchange,
+                context.sealing().rotate(exchange.actor(), exchange.requestId()),
+                200,
+                sealing -> new SealingKeyRotationResponse(
+                        sealing.generation(), List.copyOf(sealing.wrapped().keySet())));
+    }
+
+    /** Returns the comma-separated {@code HOST:PORT} API addresses of all active managers. */
+    String managerApis() {
+        return context.fabric().view().managers().stream()
+                .filter(Node::isActive)
+                .flatMap(node -> Stream.ofNullable(node.services()))
+                .map(ManagerEndpoints::api)
+                .collect(Collectors.joining(","));
+    }
+
+    /** Resets the clock of the Raft state machine to the managers' current time. Handles {@code POST /v1/time}. */
+    void setTime(RestExchange exchange) {
+        RequestId request = exchange.requestId();
+        if (context.fabric().clock().clusterTime().isEmpty()) {
+            throw unavailable("this manager has not yet received the current time"
+                    + " from a majority of the managers; retry shortly");
+        }
+        support.respondAsync(
+                exchange,
+                context.fabric().submit(exchange.actor(), request, new Command.SetTime()),
+                200,
+                outcome -> outcome.orThrow().events().stream()
+                        .filter(Event.TimeSet.class::isInstance)
+                        .map(Event.TimeSet.class::cast)
+                        .findFirst()
+                        .map(this::toTimeResponse)
+                        .orElseThrow());
+    }
+
+    private SetTimeResponse toTimeResponse(Event.TimeSet event) {
+        FabricStateView view = context.fabric().view();
+        return new SetTimeResponse(
+                event.before(),
+                event.now(),
+                event.letIn().stream()
+                        .flatMap(id -> view.node(id).map(Node::name).stream())
+                        .toList());
+    }
+
+    void searchAudit(RestExchange exchange) {
+        int limit = exchange.numberParam("limit", DEFAULT_AUDIT_LIMIT, 1, MAX_AUDIT_LIMIT);
+        AuditSearch search = new AuditSearch(exchange);
+        support.respondToRead(exchange, read -> search.run(read, limit));
+    }
+
+    void audit(RestExchange exchange) {
+        int limit = exchange.numberParam("limit", DEFAULT_AUDIT_LIMIT, 1, MAX_AUDIT_LIMIT);
+        long after = exchange.numberParam("after", -1L, 0, Long.MAX_VALUE);
+        boolean nodes = exchange.booleanParam("nodes");
+        support.respondToRead(exchange, read -> {
+            FabricStateView view = read.view();
+            return audit(read, nodes ? view.routineAudit() : view.audit(), after, limit);
+        });
+    }
+
+    /**
+     * Returns a page of audit entries: those numbered above {@code after}, or the newest if it is negative. If the log
+     * has been truncated, the oldest retained entry supplies only its hash, so that every returned entry can be
+     * verified.
+     */
+    private static AuditPage audit(
+            AsyncRestResponder.ReadResult read, List<AuditEntry> entries, long after, int limit) {
+        boolean complete = entries.isEmpty() || entries.get(0).number() == 1;
+        List<AuditEntry> visible = complete ? entries : entries.subList(1, entries.size());
+        long first = visible.isEmpty() ? 1 : visible.get(0).number();
+        long startIndex = after >= 0 ? after - first + 1 : (long) visible.size() - limit;
+        int from = (int) Math.max(0, Math.min(visible.size(), startIndex));
+        List<AuditEntry> items = visible.subList(from, Math.min(visible.size(), from + limit));
+        int previous = from - 1 + (complete ? 0 : 1);
+        Bytes previousHash = previous < 0
+                ? AuditLogHashChain.INITIAL_HASH
+                : entries.get(previous).hash();
+        long next = items.isEmpty()
+                ? Math.max(after, 0)
+                : items.get(items.size() - 1).number();
+        return new AuditPage(
+                items.stream().map(AuditEntryInfo::of).toList(),
+                next,
+                first,
+                previousHash,
+                read.view().revision(),
+                read.staleFlag());
+    }
+
+    void liveness(RestExchange exchange) {
+        boolean ok = context.fabric().haltCause() == null && logStatus().role() != RaftRole.HALTED;
+        respondToProbe(exchange, ok, "replica has halted; see the manager's log for details");
+    }
+
+    void readiness(RestExchange exchange) {
+        if (!context.fabric().isConsistent()) {
+            throw unavailable("state conflicts with another manager's; see the manager's log for details");
+        }
+        boolean ok = context.fabric().haltCause() == null
+                && logStatus().leader() != null
+                && context.fabric().view().node(context.self()).isPresent();
+        respondToProbe(exchange, ok, "no leader is known, or the state has not been restored yet");
+    }
+
+    private static void respondToProbe(RestExchange exchange, boolean ok, String errorMessage) {
+        if (!ok) {
+            throw unavailable(errorMessage);
+        }
+        exchange.sendJson(200, new HealthResponse("ok"));
+    }
+
+    private static ClusterTimeInfo time(FabricStateView view, ClusterClock clock) {
+        Instant clusterTime = clock.clusterTime().orElse(null);
+        Duration offset = clock.skew().orElse(null);
+        return new ClusterTimeInfo(
+                view.time(),
+                clusterTime,
+                offset == null ? null : offset.toMillis(),
+                clockWarning(view, clusterTime, offset));
+    }
+
+    static double toSeconds(Duration duration) {
+        return duration.toMillis() / 1000.0;
+    }
+
+    /** Returns how far the state machine's clock is ahead of {@code clusterTime}. Zero if it is not, or if unknown. */
+    static Duration stateTimeSkew(FabricStateView view, @Nullable Instant clusterTime) {
+        return clusterTime == null || !view.time().isAfter(clusterTime)
+                ? Duration.ZERO
+                : Duration.between(clusterTime, view.time());
+    }
+
+    private static @Nullable String clockWarning(
+            FabricStateView view, @Nullable Instant clusterTime, @Nullable Duration offset) {
+        if (offset != null && offset.abs().compareTo(ClusterClock.MAX_SKEW) > 0) {
+            return "this manager's clock is " + formatDuration(offset.abs())
+                    + (offset.isNegative() ? " behind" : " ahead of")
+                    + " the other managers' clocks; synchronize it with NTP";
+        }
+        Duration skew = stateTimeSkew(view, clusterTime);
+        return skew.compareTo(ClusterClock.MAX_SKEW) <= 0
+                ? null
+                : "the cluster's recorded time is " + formatDuration(skew)
+                        + " in the future; if the managers' clocks are correct, run: fabric time set";
+    }
+
+    private static String formatDuration(Duration duration) {
+        long seconds = duration.toSeconds();
+        return seconds < 600
+                ? seconds + " s"
+                : seconds < 36_000
+                        ? seconds / 60 + " min"
+                        : seconds < 864_000 ? seconds / 3_600 + " h" : seconds / 86_400 + " days";
+    }
+}

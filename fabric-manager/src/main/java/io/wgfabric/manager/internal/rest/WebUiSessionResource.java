@@ -1,0 +1,214 @@
+package io.wgfabric.manager.internal.rest;
+
+import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.invalid;
+
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.Fabric;
+import io.wgfabric.api.common.OperatorId;
+import io.wgfabric.api.security.IdentityProvider;
+import io.wgfabric.manager.internal.oidc.OpenIdClient.SignInAttempt;
+import io.wgfabric.manager.internal.rest.auth.AuthFilter;
+import io.wgfabric.manager.internal.rest.auth.CsrfGuard;
+import io.wgfabric.manager.internal.rest.auth.OidcAuthenticator;
+import io.wgfabric.manager.internal.rest.auth.WebUiSessionStore;
+import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
+import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
+import io.wgfabric.manager.internal.rest.routing.RestExchange;
+import io.wgfabric.protocol.internal.wire.ApiProblemType;
+import io.wgfabric.protocol.internal.wire.ApiRequests.SignInRequest;
+import io.wgfabric.protocol.internal.wire.ApiResponses.IdentityProviderInfo;
+import io.wgfabric.protocol.internal.wire.ApiResponses.SessionInfo;
+import io.wgfabric.protocol.internal.wire.ApiResponses.SignInLink;
+import io.wgfabric.protocol.internal.wire.ApiResponses.SignInOptions;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** REST endpoints for web UI sign-in and sign-out. Users sign in with a credential, a link or the identity provider. */
+final class WebUiSessionResource {
+
+    private final RestApiDependencies context;
+    private final AsyncRestResponder support;
+    private final AuthFilter auth;
+    private final WebUiSessionStore sessions;
+    private final OidcAuthenticator oidc;
+
+    WebUiSessionResource(
+            RestApiDependencies context,
+            AsyncRestResponder support,
+            AuthFilter auth,
+            WebUiSessionStore sessions,
+            OidcAuthenticator oidc) {
+        this.context = context;
+        this.support = support;
+        this.auth = auth;
+        this.sessions = sessions;
+        this.oidc = oidc;
+    }
+
+    private static final String COOKIE_ATTRIBUTES = "; Path=/; Secure; HttpOnly; SameSite=Strict";
+
+    /** Cookie that binds an identity provider sign-in to the browser that started it. */
+    private static final String ATTEMPT_COOKIE = WebUiSessionStore.COOKIE + "-attempt";
+
+    private static final long ATTEMPT_SECONDS = 900;
+
+    private record OperatorSessionOwner(Fabric fabric, OperatorId operator) implements WebUiSessionStore.SessionOwner {
+        @Override
+        public String id() {
+            return operator.text();
+        }
+
+        @Override
+        public CompletableFuture<ApiCallerIdentity> toCaller(String remoteAddress) {
+            return CompletableFuture.completedFuture(fabric.view()
+                    .operator(operator)
+                    .<ApiCallerIdentity>map(current -> new ApiCallerIdentity.OperatorUser(current, remoteAddress))
+                    .orElse(new ApiCallerIdentity.Anonymous(remoteAddress, "this operator was revoked")));
+        }
+    }
+
+    void open(RestExchange exchange) {
+        support.respondInline(exchange, startSession(exchange, credentialOwner(exchange)), 201, session -> session);
+    }
+
+    private CompletableFuture<SessionInfo> startSession(RestExchange exchange, WebUiSessionStore.SessionOwner owner) {
+        return owner.toCaller(exchange.caller().remoteAddress()).thenApply(caller -> {
+            if (!(caller instanceof ApiCallerIdentity.ApiUser user)) {
+                throw unauthenticated("cannot sign in: this credential no longer has access to the cluster");
+            }
+            String secret = sessions.open(owner);
+            exchange.header("Set-Cookie", WebUiSessionStore.COOKIE + "=" + secret + COOKIE_ATTRIBUTES)
+                    .noStore();
+            return session(user, secret);
+        });
+    }
+
+    /**
+     * Returns the API user who will own a new web UI session. The request must carry a credential, or a session could
+     * renew itself.
+     */
+    private WebUiSessionStore.SessionOwner credentialOwner(RestExchange exchange) {
+        if (exchange.header("Authorization") != null
+                && exchange.caller() instanceof ApiCallerIdentity.OperatorUser operatorUser) {
+            return new OperatorSessionOwner(
+                    context.fabric(), operatorUser.operator().id());
+        }
+        throw new ProblemDetailsException(
+                403,
+                Reason.NOT_ALLOWED,
+                "cannot start a web UI session: send an operator credential (see 'fabric operator')"
+                        + " in the Authorization header");
+    }
+
+    void show(RestExchange exchange) {
+        exchange.noStore().sendJson(200, Objects.requireNonNull(currentSession(exchange)));
+    }
+
+    private @Nullable SessionInfo currentSession(RestExchange exchange) {
+        String secret = exchange.header("Authorization") == null ? exchange.cookie(WebUiSessionStore.COOKIE) : null;
+        return exchange.caller() instanceof ApiCallerIdentity.ApiUser user ? session(user, secret) : null;
+    }
+
+    private SessionInfo session(ApiCallerIdentity.ApiUser user, @Nullable String secret) {
+        return new SessionInfo(
+                user instanceof ApiCallerIdentity.OperatorUser operatorUser
+                        ? operatorUser.operator().id()
+                        : null,
+                user.name(),
+                user.access().text(),
+                secret == null ? null : sessions.expiresAt(secret).orElse(null));
+    }
+
+    void close(RestExchange exchange) {
+        String secret = exchange.cookie(WebUiSessionStore.COOKIE);
+        if (secret != null) {
+            sessions.close(secret);
+        }
+        exchange.header("Set-Cookie", WebUiSessionStore.COOKIE + "=; Max-Age=0" + COOKIE_ATTRIBUTES)
+                .status(204);
+    }
+
+    /** Responds with the available sign-in methods. Open to anyone, so that loading the UI is not audited. */
+    void signInOptions(RestExchange exchange) {
+        exchange.noStore();
+        IdentityProviderInfo provider =
+                oidc.store().provider().map(this::signInOptions).orElse(null);
+        if (provider == null || !"browser".equals(exchange.queryParam("begin"))) {
+            exchange.sendJson(200, new SignInOptions(currentSession(exchange), provider, null));
+            return;
+        }
+        SignInAttempt attempt = attempt(exchange, WebUiSessionStore.newSecret());
+        String cookie = ATTEMPT_COOKIE + "=" + attempt.secret() + "; Max-Age=" + ATTEMPT_SECONDS + COOKIE_ATTRIBUTES;
+        exchange.header("Set-Cookie", cookie);
+        CompletableFuture<URI> url = oidc.authorizationUri(attempt);
+        support.respondInline(exchange, url, 200, uri -> new SignInOptions(null, provider, uri.toString()));
+    }
+
+    private IdentityProviderInfo signInOptions(IdentityProvider provider) {
+        return new IdentityProviderInfo(
+                provider.issuer(),
+                provider.client(),
+                provider.scopes(),
+                provider.recheck().toSeconds(),
+                "fabric operator login --manager " + context.apiAddress() + " --pin "
+                        + context.keyring().cluster() + "."
+                        + context.keyring().pin().hex());
+    }
+
+    private static SignInAttempt attempt(RestExchange exchange, String secret) {
+        try {
+            return new SignInAttempt(secret, new URI(CsrfGuard.origin(exchange) + WebUiAssets.PATH));
+        } catch (URISyntaxException e) {
+            throw invalid("invalid Host header");
+        }
+    }
+
+    void createLink(RestExchange exchange) {
+        String link = "https://" + context.apiAddress() + WebUiAssets.PATH + "#code="
+                + sessions.createLink(credentialOwner(exchange));
+        Instant expires =
+                context.clock().instant().plus(WebUiSessionStore.LINK_LIFETIME).truncatedTo(ChronoUnit.SECONDS);
+        exchange.noStore().sendJson(201, new SignInLink(link, expires));
+    }
+
+    void redeem(RestExchange exchange) {
+        SignInRequest body = exchange.parseBody(SignInRequest.class);
+        CompletableFuture<SessionInfo> opened = CompletableFuture.completedFuture(body)
+                .thenCompose(request -> request.state() == null
+                        ? CompletableFuture.completedFuture(redeemLink(request))
+                        : redeemAuthorizationCode(exchange, request))
+                .thenCompose(owner -> startSession(exchange, owner));
+        CompletableFuture<SessionInfo> audited = opened.whenComplete((session, failure) -> {
+            if (failure != null) {
+                auth.recordRejection(exchange.caller(), "POST /v1/sign-in");
+            }
+        });
+        support.respondInline(exchange, audited, 201, session -> session);
+    }
+
+    private WebUiSessionStore.SessionOwner redeemLink(SignInRequest body) {
+        return sessions.redeem(body.code())
+                .orElseThrow(() -> unauthenticated(
+                        "sign-in link has expired or was already used; run 'fabric operator login' to create another"));
+    }
+
+    private CompletableFuture<WebUiSessionStore.SessionOwner> redeemAuthorizationCode(
+            RestExchange exchange, SignInRequest body) {
+        String secret = exchange.cookie(ATTEMPT_COOKIE);
+        SignInAttempt attempt = secret == null ? null : attempt(exchange, secret);
+        if (attempt == null || !attempt.state().equals(body.state())) {
+            throw unauthenticated("sign-in has expired or was not started in this browser; sign in again");
+        }
+        return oidc.redeem(attempt, body, exchange.caller().remoteAddress());
+    }
+
+    private static ProblemDetailsException unauthenticated(String detail) {
+        return new ProblemDetailsException(401, ApiProblemType.UNAUTHENTICATED, detail);
+    }
+}

@@ -1,0 +1,5 @@
+/** Searches the audit log. */
+@NullMarked
+package io.wgfabric.manager.internal.rest.audit;
+
+import org.jspecify.annotations.NullMarked;

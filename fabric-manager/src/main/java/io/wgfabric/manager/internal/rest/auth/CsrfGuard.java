@@ -1,0 +1,50 @@
+package io.wgfabric.manager.internal.rest.auth;
+
+import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
+import io.wgfabric.manager.internal.rest.routing.RestExchange;
+import io.wgfabric.protocol.internal.wire.ApiProblemType;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Prevents cross-site request forgery by accepting session cookies only from the web UI. Another site cannot add a
+ * custom header to a request, and the browser reports the request's origin. Either check would suffice; the cookie is
+ * also {@code SameSite=Strict}.
+ */
+public final class CsrfGuard {
+    /**
+     * The CSRF protection header. The web UI sends it with every write request, and a cross-site form or image cannot.
+     */
+    public static final String HEADER = "Fabric-Page";
+
+    private static final Set<String> SAFE_METHODS = Set.of("GET", "HEAD");
+
+    private CsrfGuard() {}
+
+    static void requireSameOrigin(RestExchange exchange) {
+        if (!isSameOrigin(
+                SAFE_METHODS.contains(exchange.request().method()),
+                exchange.header(HEADER),
+                exchange.header("Sec-Fetch-Site"),
+                exchange.header("Origin"),
+                origin(exchange))) {
+            throw new ProblemDetailsException(
+                    403,
+                    ApiProblemType.CROSS_SITE,
+                    "cross-site request rejected: session cookies work only in the web UI");
+        }
+    }
+
+    /** Returns this manager's origin as seen by the client, without the default port (RFC 6454 section 6.2). */
+    public static String origin(RestExchange exchange) {
+        return "https://" + String.valueOf(exchange.header("Host")).replaceFirst(":443$", "");
+    }
+
+    /** Returns whether the {@code Origin} and {@code Sec-Fetch-Site} headers indicate a same-origin request. */
+    static boolean isSameOrigin(
+            boolean read, @Nullable String header, @Nullable String site, @Nullable String origin, String ownOrigin) {
+        boolean siteAllowed = site == null || site.equals("same-origin") || (read && site.equals("none"));
+        boolean sameOrigin = origin == null || origin.equals(ownOrigin);
+        return siteAllowed && sameOrigin && (read || (header != null && (site != null || origin != null)));
+    }
+}

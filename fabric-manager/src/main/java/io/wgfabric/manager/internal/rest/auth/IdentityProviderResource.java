@@ -1,0 +1,98 @@
+package io.wgfabric.manager.internal.rest.auth;
+
+import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.validated;
+
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.security.IdentityProvider;
+import io.wgfabric.manager.internal.oidc.ProviderTrustManager;
+import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
+import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.RestExchange;
+import io.wgfabric.protocol.internal.wire.ApiRequests.IdentityProviderSettings;
+import io.wgfabric.protocol.internal.wire.ApiResponses.IdentityProviderResponse;
+import io.wgfabric.protocol.internal.wire.SignInMessages.UserTokenRequest;
+import io.wgfabric.protocol.internal.wire.SignInMessages.UserTokenResponse;
+import java.net.URI;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** REST endpoints for the identity provider's settings, and for signing in through it from the CLI. */
+public final class IdentityProviderResource {
+    private final AsyncRestResponder support;
+    private final AuthFilter auth;
+    private final OidcAuthenticator oidc;
+    private final Supplier<URI> webUi;
+
+    public IdentityProviderResource(
+            AsyncRestResponder support, AuthFilter auth, OidcAuthenticator oidc, Supplier<URI> webUi) {
+        this.support = support;
+        this.auth = auth;
+        this.oidc = oidc;
+        this.webUi = webUi;
+    }
+
+    public void show(RestExchange exchange) {
+        support.respondToRead(
+                exchange,
+                read -> toResponse(read.view().cluster().map(Cluster::provider).orElse(null), null));
+    }
+
+    public void set(RestExchange exchange) {
+        IdentityProviderSettings settings = exchange.parseBody(IdentityProviderSettings.class);
+        IdentityProvider provider = validated(settings::provider);
+        if (provider.ca() != null) {
+            validated(() -> ProviderTrustManager.context(provider.ca()));
+        }
+        String secret = settings.clientSecret();
+        if (exchange.booleanParam("dryRun")) {
+            support.respondToRead(
+                    exchange, read -> toResponse(provider, !oidc.store().matches(provider, secret)));
+        } else {
+            CompletionStage<Void> stored = oidc.store().set(exchange.actor(), exchange.requestId(), provider, secret);
+            support.respondAsync(exchange, stored, 200, done -> toResponse(provider, null));
+        }
+    }
+
+    public void remove(RestExchange exchange) {
+        support.respondToCommand(exchange, new Command.SetIdentityProvider(null), 200, view -> toResponse(null, null));
+    }
+
+    private static IdentityProviderResponse toResponse(@Nullable IdentityProvider provider, @Nullable Boolean changed) {
+        return new IdentityProviderResponse(provider == null ? null : IdentityProviderSettings.of(provider), changed);
+    }
+
+    public void check(RestExchange exchange) {
+        String caller = exchange.actor().id();
+        support.respondAsync(exchange, support.readLatest().thenCompose(read -> oidc.check(webUi.get(), caller)));
+    }
+
+    public void startDeviceSignIn(RestExchange exchange) {
+        support.respondInline(
+                exchange.noStore(), oidc.startDeviceSignIn(exchange.caller().remoteAddress()), 200, body -> body);
+    }
+
+    /** Every request counts against the anonymous rate limit, except a successful refresh. */
+    public void issueToken(RestExchange exchange) {
+        ApiCallerIdentity caller = exchange.caller();
+        CompletableFuture<UserTokenResponse> response = CompletableFuture.completedFuture(exchange)
+                .thenCompose(this::requestToken)
+                .exceptionallyCompose(failure -> {
+                    auth.rateLimitAnonymous(caller);
+                    auth.recordRejection(caller, "POST /v1/sign-in/token");
+                    return CompletableFuture.failedFuture(failure);
+                });
+        support.respondInline(exchange.noStore(), response, 200, body -> body);
+    }
+
+    private CompletableFuture<UserTokenResponse> requestToken(RestExchange exchange) {
+        String grant = exchange.parseBody(UserTokenRequest.class).grant();
+        if (!grant.startsWith(TerminalSignInBroker.DEVICE_CODE.prefix())) {
+            return oidc.refresh(grant);
+        }
+        auth.rateLimitAnonymous(exchange.caller());
+        return oidc.pollDeviceSignIn(grant, exchange.caller().remoteAddress());
+    }
+}

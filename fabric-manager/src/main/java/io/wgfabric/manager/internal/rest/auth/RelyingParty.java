@@ -1,0 +1,111 @@
+package io.wgfabric.manager.internal.rest.auth;
+
+import io.wgfabric.api.security.IdentityProvider;
+import io.wgfabric.manager.internal.oidc.OpenIdClient;
+import io.wgfabric.manager.internal.oidc.OpenIdClient.Tokens;
+import io.wgfabric.manager.internal.oidc.ProviderClaims;
+import io.wgfabric.manager.internal.oidc.SignInRejectedException;
+import java.io.IOException;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+
+/** Turns the tokens of one identity provider into verified users. Methods that throw {@link IOException} block. Thread-safe. */
+final class RelyingParty {
+    static final String NO_REFRESH_TOKEN =
+            "the identity provider issued no refresh token; add offline_access to signIn.scopes, and allow the client to refresh";
+
+    private final IdentityProvider provider;
+    private final ProviderKeyCache keys;
+    private final InstantSource clock;
+    private volatile boolean lacksRefreshTokens;
+
+    RelyingParty(IdentityProvider provider, ProviderKeyCache keys, InstantSource clock) {
+        this.provider = provider;
+        this.keys = keys;
+        this.clock = clock;
+    }
+
+    IdentityProvider provider() {
+        return provider;
+    }
+
+    ProviderKeyCache keys() {
+        return keys;
+    }
+
+    /** Returns whether the latest sign-in came without a refresh token. */
+    boolean lacksRefreshTokens() {
+        return lacksRefreshTokens;
+    }
+
+    OpenIdClient client() throws IOException {
+        return await(keys.client());
+    }
+
+    /** Verifies the tokens of a new sign-in. The nonce is null in the device flow. */
+    VerifiedUser verifySignIn(Tokens tokens, @Nullable String nonce) throws IOException {
+        if (tokens.idToken() == null) {
+            throw new SignInRejectedException(
+                    "identity provider returned no ID token; allow the client the openid scope");
+        }
+        ProviderClaims idToken = verify(tokens.idToken(), nonce);
+        lacksRefreshTokens = tokens.refreshToken() == null;
+        ProviderClaims claims = claimsWithGroups(idToken, tokens);
+        String name = idToken.name().or(claims::name).orElse(idToken.subject());
+        return toUser(claims, name, idToken.expiresAt());
+    }
+
+    /** Verifies refreshed tokens (OpenID Connect Core 1.0 section 12.2). Groups are never carried over. */
+    VerifiedUser verifyRefresh(Tokens tokens, VerifiedUser previous) throws IOException {
+        if (tokens.idToken() == null) {
+            ProviderClaims claims = userInfo(tokens, previous.subject())
+                    .orElseThrow(() -> new SignInRejectedException("cannot recheck the '" + provider.groupsClaim()
+                            + "' claim: the identity provider returned no ID token and has no UserInfo endpoint"));
+            return toUser(claims, previous.name(), clock.instant().plus(provider.recheck()));
+        }
+        ProviderClaims idToken = verify(tokens.idToken(), null);
+        if (!idToken.subject().equals(previous.subject())) {
+            throw new SignInRejectedException("the identity provider returned another user");
+        }
+        return toUser(claimsWithGroups(idToken, tokens), idToken.name().orElse(previous.name()), idToken.expiresAt());
+    }
+
+    private VerifiedUser toUser(ProviderClaims claims, String name, Instant expiresAt) throws SignInRejectedException {
+        return new VerifiedUser(
+                claims.subject(), name, claims.groups(provider.groupsClaim()), clock.instant(), expiresAt);
+    }
+
+    private ProviderClaims verify(String idToken, @Nullable String nonce) throws IOException {
+        return await(keys.verifierFor(idToken)).verify(idToken, nonce);
+    }
+
+    /** A provider may return the claims of a scope only from its UserInfo endpoint (Core section 5.4). */
+    private ProviderClaims claimsWithGroups(ProviderClaims idToken, Tokens tokens) throws IOException {
+        String claim = provider.groupsClaim();
+        return idToken.has(claim) || idToken.isDistributed(claim)
+                ? idToken
+                : userInfo(tokens, idToken.subject()).orElse(idToken);
+    }
+
+    private Optional<ProviderClaims> userInfo(Tokens tokens, String subject) throws IOException {
+        String response = client().fetchUserInfo(tokens.accessToken()).orElse(null);
+        return response == null
+                ? Optional.empty()
+                : Optional.of(await(keys.verifierFor(response)).verifyUserInfo(response, subject));
+    }
+
+    private static <T> T await(CompletableFuture<T> future) throws IOException {
+        try {
+            return future.join();
+        } catch (CompletionException e) {
+            if (e.getCause() instanceof IOException cause) {
+                throw cause;
+            }
+            throw e;
+        }
+    }
+}

@@ -1,0 +1,142 @@
+package io.wgfabric.manager.internal.rest.routing;
+
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.security.Operator.AccessLevel;
+import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity.ApiUser;
+import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity.ExpiredNode;
+import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity.Member;
+import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity.RemovedMember;
+import io.wgfabric.protocol.internal.wire.ApiProblemType;
+import java.net.InetAddress;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** A category of caller that a route can allow. A route lists several and accepts a caller that matches any. */
+public enum AccessRequirement {
+    ANYONE,
+    /** Allows any active cluster member. */
+    NODE,
+    /** Allows a node to access its own REST resource. The node must be active and named in the request path. */
+    ITSELF,
+    /** Grants API access to a node whose join is not yet approved. If the path names a node, it must be the caller. */
+    PENDING,
+    /** Allows a node to remove itself from the cluster. This includes a quarantined node or one awaiting approval. */
+    LEAVING,
+    /**
+     * Allows a node to renew its own certificate. The node must be the one in the request path and must not be
+     * quarantined. The certificate may have expired recently, or be not yet valid. This lets a node stay pending for
+     * longer than a certificate lifetime and still be approved.
+     */
+    RENEWING,
+    /** Allows only active managers. */
+    MANAGER,
+    /** Any caller with an operator credential or a single sign-on identity, regardless of role. */
+    VIEWER,
+    /** An API credential or signed-in user with write access. */
+    OPERATOR,
+    /** Requires the admin role, which can also manage API credentials, keys and the access policy. */
+    ADMIN,
+    /** Any caller that connects from a loopback address. */
+    LOOPBACK;
+
+    private boolean allows(ApiCallerIdentity caller, @Nullable String pathNode) {
+        return switch (this) {
+            case ANYONE -> true;
+            case NODE -> caller instanceof Member member && member.node().isActive();
+            case ITSELF ->
+                caller instanceof Member member && member.node().isActive() && matchesPath(member.node(), pathNode);
+            case PENDING ->
+                caller instanceof Member member
+                        && member.node().isPending()
+                        && (pathNode == null || matchesPath(member.node(), pathNode));
+            case LEAVING -> caller instanceof Member member && matchesPath(member.node(), pathNode);
+            case RENEWING ->
+                ITSELF.allows(caller, pathNode)
+                        || (pathNode != null && PENDING.allows(caller, pathNode))
+                        || (caller instanceof ExpiredNode expired
+                                && !expired.node().isQuarantined()
+                                && matchesPath(expired.node(), pathNode));
+            case MANAGER ->
+                caller instanceof Member member
+                        && member.node().isActive()
+                        && member.node().isManager();
+            case VIEWER -> caller instanceof ApiUser;
+            case OPERATOR -> caller instanceof ApiUser user && user.access() != AccessLevel.VIEWER;
+            case ADMIN -> caller instanceof ApiUser user && user.access() == AccessLevel.ADMIN;
+            case LOOPBACK -> isLoopback(caller.remoteAddress());
+        };
+    }
+
+    private static boolean matchesPath(Node node, @Nullable String pathNode) {
+        return node.id().text().equals(pathNode) || node.name().text().equals(pathNode);
+    }
+
+    private static boolean isLoopback(String address) {
+        try {
+            // The text is an IP literal taken from the connection, so no DNS lookup occurs.
+            return InetAddress.getByName(address).isLoopbackAddress();
+        } catch (java.net.UnknownHostException e) {
+            return false;
+        }
+    }
+
+    /**
+     * Checks that a caller meets at least one access requirement. {@code pathNode} is the node named in the URL path.
+     */
+    public static void check(Set<AccessRequirement> allowed, ApiCallerIdentity caller, @Nullable String pathNode) {
+        if (allowed.stream().noneMatch(requirement -> requirement.allows(caller, pathNode))) {
+            throw new ProblemDetailsException(rejection(caller));
+        }
+    }
+
+    private static ProblemDetails rejection(ApiCallerIdentity caller) {
+        if (caller instanceof ApiCallerIdentity.Anonymous anonymous) {
+            return ProblemDetails.of(
+                    401,
+                    ApiProblemType.UNAUTHENTICATED,
+                    (anonymous.reason() == null ? "" : anonymous.reason() + "; ")
+                            + "authenticate with a node certificate from this cluster or an operator credential");
+        }
+        if (caller instanceof ExpiredNode expired && !expired.node().isQuarantined()) {
+            return ProblemDetails.of(
+                    401,
+                    ApiProblemType.CERTIFICATE_EXPIRED,
+                    "the certificate of node " + expired.node().name() + " " + expired.reason()
+                            + "; its agent renews it automatically if the clock is correct");
+        }
+        if (caller instanceof ExpiredNode expired) {
+            return quarantined(expired.node(), expired.asOf());
+        }
+        if (caller instanceof RemovedMember removed) {
+            return ProblemDetails.asOf(
+                    removed.asOf(),
+                    403,
+                    ApiProblemType.NODE_REMOVED,
+                    "node " + removed.node() + " is no longer a member of this cluster"
+                            + (removed.cause() == null ? "" : ": removed: " + removed.cause())
+                            + "; join again with a new token");
+        }
+        if (caller instanceof Member member && member.node().isPending()) {
+            return ProblemDetails.asOf(member.asOf(), 403, ApiProblemType.NODE_PENDING, pendingMessage(member.node()));
+        }
+        if (caller instanceof Member member && !member.node().isActive()) {
+            return quarantined(member.node(), member.asOf());
+        }
+        return ProblemDetails.of(
+                403, Reason.NOT_ALLOWED, "permission denied; use a credential that allows this operation");
+    }
+
+    private static ProblemDetails quarantined(Node node, StateVersion asOf) {
+        return ProblemDetails.asOf(
+                asOf,
+                403,
+                ApiProblemType.NODE_QUARANTINED,
+                "node " + node.name() + " is quarantined: " + node.status().cause());
+    }
+
+    public static String pendingMessage(Node node) {
+        return "node " + node.name() + " is awaiting approval; run: fabric node approve " + node.name();
+    }
+}

@@ -1,0 +1,129 @@
+package io.wgfabric.manager.internal.rest.routing;
+
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.Operator;
+import org.jspecify.annotations.Nullable;
+
+/** The identity of a request's sender, as determined when the request arrived. */
+public sealed interface ApiCallerIdentity {
+
+    String remoteAddress();
+
+    /** Returns the ID of the authenticated node or operator, or null if no valid credential was presented. */
+    default @Nullable String id() {
+        return null;
+    }
+
+    /** Returns whether the caller is a node other than a manager. */
+    default boolean isPeer() {
+        return this instanceof Member member && !member.node().isManager();
+    }
+
+    /** Returns the caller's identity for the audit log. */
+    Actor actor();
+
+    /** A caller without a valid credential. The reason is null if it presented none. */
+    record Anonymous(String remoteAddress, @Nullable String reason) implements ApiCallerIdentity {
+        @Override
+        public Actor actor() {
+            throw new IllegalStateException("anonymous caller cannot submit commands");
+        }
+    }
+
+    /** A cluster node that calls the API. It may be quarantined. {@code asOf} is the state version checked. */
+    record Member(Node node, StateVersion asOf, String remoteAddress) implements ApiCallerIdentity {
+        @Override
+        public String id() {
+            return node.id().text();
+        }
+
+        @Override
+        public Actor actor() {
+            return new Actor(node.isManager() ? Actor.Kind.MANAGER : Actor.Kind.PEER, id(), remoteAddress);
+        }
+    }
+
+    /**
+     * A caller that has an authentic certificate but is not a known cluster member. Either the node was removed, or
+     * this manager lags behind; {@code asOf} is the state version that was checked.
+     */
+    record RemovedMember(NodeId node, @Nullable String cause, StateVersion asOf, String remoteAddress)
+            implements ApiCallerIdentity {
+        @Override
+        public Actor actor() {
+            throw new IllegalStateException("node " + node + " was removed and cannot change the cluster state");
+        }
+    }
+
+    /**
+     * A node whose certificate is outside its validity period. The certificate is authentic, but has expired recently
+     * or is not yet valid.
+     *
+     * @param reason phrased to follow "the certificate"
+     */
+    record ExpiredNode(Node node, String reason, StateVersion asOf, String remoteAddress) implements ApiCallerIdentity {
+        @Override
+        public Actor actor() {
+            throw new IllegalStateException("a node without a valid certificate cannot change the cluster state");
+        }
+    }
+
+    /** A caller with the viewer, operator or admin role. */
+    sealed interface ApiUser extends ApiCallerIdentity {
+        @Override
+        String id();
+
+        String name();
+
+        Operator.AccessLevel access();
+    }
+
+    /** A user authenticated through OpenID Connect. */
+    record OidcUser(Actor.User user, String remoteAddress) implements ApiUser {
+        @Override
+        public String id() {
+            return user.id();
+        }
+
+        @Override
+        public String name() {
+            return user.name();
+        }
+
+        @Override
+        public Operator.AccessLevel access() {
+            return user.access();
+        }
+
+        @Override
+        public Actor actor() {
+            return Actor.user(user, remoteAddress);
+        }
+    }
+
+    /** A caller authenticated with an operator credential. */
+    record OperatorUser(Operator operator, String remoteAddress) implements ApiUser {
+        @Override
+        public String name() {
+            return operator.name();
+        }
+
+        @Override
+        public Operator.AccessLevel access() {
+            return operator.access();
+        }
+
+        @Override
+        public String id() {
+            return operator.id().text();
+        }
+
+        @Override
+        public Actor actor() {
+            return new Actor(Actor.Kind.OPERATOR, operator.id().text(), remoteAddress);
+        }
+    }
+}

@@ -1,0 +1,201 @@
+package io.wgfabric.manager.internal.rest.routing;
+
+import static io.wgfabric.manager.http.RestRequest.MAX_HEADER_BYTES;
+import static io.wgfabric.protocol.internal.wire.ApiProblemType.HEADERS_TOO_LARGE;
+import static io.wgfabric.protocol.internal.wire.ApiProblemType.INTERNAL;
+import static io.wgfabric.protocol.internal.wire.ApiProblemType.METHOD_NOT_ALLOWED;
+import static io.wgfabric.protocol.internal.wire.ApiProblemType.NOT_FOUND;
+import static io.wgfabric.protocol.internal.wire.ApiProblemType.NO_MAJORITY;
+import static io.wgfabric.protocol.internal.wire.ApiProblemType.OUTCOME_UNKNOWN;
+import static io.wgfabric.protocol.internal.wire.ApiProblemType.TOO_LARGE;
+import static io.wgfabric.protocol.internal.wire.ApiProblemType.TOO_SLOW;
+import static io.wgfabric.protocol.internal.wire.ApiProblemType.UNAVAILABLE;
+import static io.wgfabric.protocol.internal.wire.ApiProblemType.URI_TOO_LONG;
+
+import io.wgfabric.api.CommandRejectedException;
+import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.core.internal.log.ReplicatedLogException;
+import io.wgfabric.manager.http.RequestHandler;
+import io.wgfabric.manager.http.RestResponse;
+import io.wgfabric.protocol.internal.codec.Json;
+import io.wgfabric.protocol.internal.wire.ApiProblemType;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An error response in the problem details format (RFC 9457).
+ *
+ * @param type a stable identifier of the error, on which clients can branch
+ * @param title a short human-readable name of the problem type
+ * @param status the HTTP status code of the response
+ * @param detail one human-readable line with the error and the remedy
+ * @param epoch the epoch of the state according to which a node is excluded; null for all other problems
+ * @param revision the revision of that state; a node that knows a newer one ignores the problem
+ */
+public record ProblemDetails(
+        String type,
+        String title,
+        int status,
+        String detail,
+        @Nullable Long epoch,
+        @Nullable Revision revision) {
+    /** Value of the {@code Retry-After} header, in seconds. */
+    public static final String RETRY_AFTER = "1";
+
+    public static final String MEDIA_TYPE = "application/problem+json";
+
+    public static final String PREFIX = "urn:wgfabric:problem:";
+
+    /** Returns the slugs (last URN segments) of all problem types. */
+    public static SortedSet<String> slugs() {
+        return Stream.concat(
+                        Stream.of(ApiProblemType.values()).map(ApiProblemType::slug),
+                        Stream.of(Reason.values()).map(Reason::slug))
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    /** Returns the error response for a request that the HTTP server itself rejects with the given status. */
+    public static ProblemDetails ofHttp(int status) {
+        return switch (status) {
+            case 404 -> of(404, NOT_FOUND, "path not found");
+            case 405 -> of(405, METHOD_NOT_ALLOWED, "method not allowed for this path");
+            case 408 -> of(408, TOO_SLOW, "timed out reading the request");
+            case 413 -> of(413, TOO_LARGE, "request body must not exceed " + RequestHandler.MAX_BODY_BYTES + " bytes");
+            case 414 -> of(414, URI_TOO_LONG, "request path is too long");
+            case 431 -> of(431, HEADERS_TOO_LARGE, "request headers must not exceed " + MAX_HEADER_BYTES + " bytes");
+            case 503 -> of(503, UNAVAILABLE, "manager is temporarily unavailable; retry or try another manager");
+            default -> status < 500 ? of(400, Reason.INVALID, "request is malformed or incomplete") : internalError();
+        };
+    }
+
+    private static ProblemDetails internalError() {
+        return of(500, INTERNAL, "internal error; see the manager's log for details");
+    }
+
+    static ProblemDetails of(int status, ApiProblemType type, String detail) {
+        return of(status, type.slug(), detail, StateVersion.NONE);
+    }
+
+    public static ProblemDetails of(int status, Reason reason, String detail) {
+        return of(status, reason.slug(), detail, StateVersion.NONE);
+    }
+
+    /** Returns an error response tagged with a cluster state version. The error is based on that version. */
+    static ProblemDetails asOf(StateVersion version, int status, ApiProblemType type, String detail) {
+        return of(status, type.slug(), detail, version);
+    }
+
+    static ProblemDetails of(CommandRejection rejection) {
+        return of(status(rejection.reason().category()), rejection.reason(), rejection.message());
+    }
+
+    private static ProblemDetails of(int status, String slug, String detail, StateVersion version) {
+        boolean hasVersion = !version.equals(StateVersion.NONE);
+        return new ProblemDetails(
+                PREFIX + slug,
+                slug.replace('-', ' '),
+                status,
+                detail,
+                hasVersion ? version.epoch() : null,
+                hasVersion ? version.revision() : null);
+    }
+
+    /** Converts an exception to the body of an HTTP error response. */
+    public static ProblemDetails of(Throwable thrown) {
+        Throwable cause = unwrap(thrown);
+        if (cause instanceof ProblemDetailsException problemException) {
+            return problemException.problem();
+        }
+        if (cause instanceof CommandRejectedException rejected) {
+            return of(rejected.rejection());
+        }
+        if (cause instanceof ReplicatedLogException logException) {
+            return of(logException);
+        }
+        if (cause instanceof TimeoutException) {
+            return of(503, OUTCOME_UNKNOWN, "timed out waiting for the managers; retry with the same request ID");
+        }
+        return internalError();
+    }
+
+    private static ProblemDetails of(ReplicatedLogException logException) {
+        if (logException.isNoQuorum()) {
+            String remedy = "if the unreachable managers are permanently lost, run: fabric server recover";
+            return of(503, NO_MAJORITY, logException.getMessage() + "; " + remedy);
+        }
+        String cause = logException.getMessage() == null ? "" : ": " + logException.getMessage();
+        return switch (logException.outcome()) {
+            case NOT_APPLIED ->
+                of(
+                        503,
+                        UNAVAILABLE,
+                        "cannot commit the request right now" + cause + "; nothing was changed, retry later");
+            case UNKNOWN ->
+                of(
+                        503,
+                        OUTCOME_UNKNOWN,
+                        "request outcome is unknown" + cause + "; retry with the same Idempotency-Key");
+        };
+    }
+
+    public static Throwable unwrap(Throwable thrown) {
+        Throwable cause = thrown;
+        while ((cause instanceof CompletionException || cause instanceof ExecutionException)
+                && cause.getCause() != null) {
+            cause = cause.getCause();
+        }
+        return cause;
+    }
+
+    private static int status(CommandRejection.Category category) {
+        return switch (category) {
+            case INVALID -> 400;
+            case DENIED -> 403;
+            case NOT_FOUND -> 404;
+            case CONFLICT, EXHAUSTED -> 409;
+            case UNAVAILABLE -> 503;
+        };
+    }
+
+    /** Returns a copy with manager IDs replaced by manager names. The Raft layer knows only the IDs. */
+    public ProblemDetails withManagerNames(FabricStateView view) {
+        String resolved = detail;
+        if (status == 503) {
+            for (Node manager : view.managers()) {
+                resolved = resolved.replace(manager.id().text(), manager.name().text());
+            }
+        }
+        return new ProblemDetails(type, title, status, resolved, epoch, revision);
+    }
+
+    public String slug() {
+        return type.substring(PREFIX.length());
+    }
+
+    public RestResponse toResponse() {
+        Map<String, String> headers = new LinkedHashMap<>(headers());
+        headers.put("Content-Type", MEDIA_TYPE);
+        return new RestResponse(status, headers, Json.mapper().writeValueAsBytes(this), null);
+    }
+
+    private Map<String, String> headers() {
+        return switch (status) {
+            case 401 -> Map.of("WWW-Authenticate", "Bearer");
+            case 429, 503 -> Map.of("Retry-After", RETRY_AFTER);
+            default -> Map.of();
+        };
+    }
+}

@@ -1,0 +1,54 @@
+package io.wgfabric.manager.internal.rest.routing;
+
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.protocol.internal.wire.ApiProblemType;
+import java.util.function.Supplier;
+
+/** Thrown to reject a REST request with an error response ({@link ProblemDetails}) before it reaches the Raft log. */
+public final class ProblemDetailsException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    private final transient ProblemDetails problem;
+
+    public ProblemDetailsException(ProblemDetails problem) {
+        super(problem.detail());
+        this.problem = problem;
+    }
+
+    public ProblemDetailsException(int status, ApiProblemType type, String detail) {
+        this(ProblemDetails.of(status, type, detail));
+    }
+
+    public ProblemDetailsException(int status, Reason reason, String detail) {
+        this(ProblemDetails.of(status, reason, detail));
+    }
+
+    public static ProblemDetailsException invalid(String detail) {
+        return new ProblemDetailsException(400, Reason.INVALID, detail);
+    }
+
+    public static ProblemDetailsException rateLimited(String detail) {
+        return new ProblemDetailsException(429, ApiProblemType.RATE_LIMITED, detail);
+    }
+
+    public static ProblemDetailsException unavailable(String detail) {
+        return new ProblemDetailsException(503, ApiProblemType.UNAVAILABLE, detail);
+    }
+
+    public static ProblemDetailsException overloaded(String detail) {
+        return new ProblemDetailsException(503, ApiProblemType.OVERLOADED, detail);
+    }
+
+    /** Parses request input with the given function. An {@link IllegalArgumentException} becomes an HTTP 400 error. */
+    public static <T> T validated(Supplier<T> parser) {
+        try {
+            return parser.get();
+        } catch (IllegalArgumentException e) {
+            throw invalid(String.valueOf(e.getMessage()));
+        }
+    }
+
+    ProblemDetails problem() {
+        return problem;
+    }
+}

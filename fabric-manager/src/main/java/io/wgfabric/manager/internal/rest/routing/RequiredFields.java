@@ -1,0 +1,50 @@
+package io.wgfabric.manager.internal.rest.routing;
+
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.Type;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * Rejects a request body that omits a record component that is not {@link Nullable}, which the OpenAPI document lists as
+ * required. Data binding would substitute null, zero or false.
+ */
+final class RequiredFields {
+    private record Field(String name, Type type, boolean required) {}
+
+    private static final ClassValue<List<Field>> FIELDS = new ClassValue<>() {
+        @Override
+        protected List<Field> computeValue(Class<?> type) {
+            return Stream.of(type.getRecordComponents())
+                    .map(component -> new Field(
+                            component.getName(),
+                            component.getGenericType(),
+                            !component.getAnnotatedType().isAnnotationPresent(Nullable.class)))
+                    .toList();
+        }
+    };
+
+    private RequiredFields() {}
+
+    /** Checks a body and the records nested in it. Values of the wrong type are left to data binding. */
+    static void check(Class<?> type, JsonNode body) {
+        check(type, body, "");
+    }
+
+    private static void check(Type type, JsonNode value, String path) {
+        if (type instanceof ParameterizedType container) {
+            Type[] arguments = container.getActualTypeArguments();
+            value.forEach(element -> check(arguments[arguments.length - 1], element, path));
+        } else if (type instanceof Class<?> plain && plain.isRecord() && value.isObject()) {
+            for (Field field : FIELDS.get(plain)) {
+                if (value.has(field.name)) {
+                    check(field.type, value.get(field.name), path + field.name + ".");
+                } else if (field.required) {
+                    throw ProblemDetailsException.invalid("field '" + path + field.name + "' is required");
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,5 @@
+/** Routes, request dispatch, caller identities and problem responses (RFC 9457). */
+@NullMarked
+package io.wgfabric.manager.internal.rest.routing;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,349 @@
+package io.wgfabric.manager.internal.rest.watch;
+
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.manager.http.RestResponse;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The server side of the long-lived HTTP response that streams netmap updates to one node. It holds at most one unsent
+ * update and one other unsent message; a new one replaces it. What to send is computed when the client is ready, so a
+ * slow client uses no extra memory and catches up in as few messages as possible. Non-blocking, with at most one write
+ * in progress. Thread-safe.
+ */
+public final class NetmapStream {
+    /** The maximum number of bytes per write. Small writes reveal whether a slow client is still reading. */
+    private static final int CHUNK_BYTES = 64 << 10;
+
+    /** The idle time after which a keepalive line is sent. Every agent expects one at this rate by default. */
+    static final Duration PING_INTERVAL = Duration.ofSeconds(2);
+
+    private final NodeId node;
+    private final Instant expires;
+    private final int caGeneration;
+    private final RestResponse.StreamOutput output;
+    private final NetmapStreamKeepalive prober;
+    private final Executor writers;
+    private final LongConsumer onUpdateSent;
+    private final Consumer<NetmapStream> onEnd;
+
+    private @Nullable NetmapUpdate lastUpdate;
+
+    private @Nullable NetmapUpdate pendingUpdate;
+
+    /** The publication time of the oldest unsent netmap change. Null if all changes have been sent. */
+    private @Nullable Long pendingSinceNanos;
+
+    /** When the netmap update in flight was published. For a batch, this is the earliest time. Null if idle. */
+    private @Nullable Long sendingSinceNanos;
+
+    private volatile NetmapUpdate.WatchPosition position;
+    private @Nullable ByteBuffer pendingLine;
+
+    /** The message that opens the stream if no update is pending. Null once anything has been sent. */
+    private @Nullable ByteBuffer initialLine;
+
+    private @Nullable ByteBuffer current;
+    private boolean started;
+    private boolean finalLineQueued;
+    private boolean writing;
+    private boolean ended;
+    private long progressNanos = System.nanoTime();
+
+    /** The longest silence that the node expects, according to the last keepalive line. */
+    private Duration announcedSilence = PING_INTERVAL;
+
+    /**
+     * Opens a netmap stream to a node.
+     *
+     * @param expires when the client certificate expires
+     * @param caGeneration the generation of the CA that issued the certificate
+     * @param onUpdateSent receives the nanoseconds from publishing an update until it was fully sent
+     * @param onEnd called once when the stream ends, for any reason
+     */
+    public NetmapStream(
+            NodeId node,
+            NetmapUpdate.WatchPosition position,
+            Instant expires,
+            int caGeneration,
+            RestResponse.StreamOutput output,
+            Executor writers,
+            LongConsumer onUpdateSent,
+            Consumer<NetmapStream> onEnd) {
+        this.node = node;
+        this.position = position;
+        this.expires = expires;
+        this.caGeneration = caGeneration;
+        this.output = output;
+        prober = new NetmapStreamKeepalive(output::probe);
+        this.writers = writers;
+        this.onUpdateSent = onUpdateSent;
+        this.onEnd = onEnd;
+    }
+
+    public NodeId node() {
+        return node;
+    }
+
+    public NetmapStreamKeepalive prober() {
+        return prober;
+    }
+
+    public boolean isExpired(Instant now) {
+        return now.isAfter(expires);
+    }
+
+    public boolean isFromRetiredCa(int oldestGeneration) {
+        return caGeneration < oldestGeneration;
+    }
+
+    /** Returns the netmap version that the node will have once all queued updates arrive. */
+    public NetmapUpdate.WatchPosition position() {
+        return position;
+    }
+
+    /** Sends the node the netmap changes that it has not received yet. */
+    public void publish(NetmapUpdate update) {
+        synchronized (this) {
+            NetmapUpdate previous = lastUpdate;
+            if (ended || finalLineQueued || update == previous) {
+                return;
+            }
+            if (previous != null && !previous.hasSameReceiver(update)) {
+                // The node became a spoke or stopped being one. No delta converts between the two kinds of netmap.
+                position = new NetmapUpdate.WatchPosition(position.version(), null);
+            }
+            lastUpdate = update;
+            pendingSinceNanos = pendingSinceNanos == null ? (Long) System.nanoTime() : pendingSinceNanos;
+            pendingUpdate = update;
+            if (!tryStartWriting()) {
+                return;
+            }
+        }
+        writers.execute(this::writeNext);
+    }
+
+    /** Discards any unsent netmap update. Called when the node is no longer allowed to see it. */
+    public synchronized void retract() {
+        pendingUpdate = null;
+        pendingSinceNanos = null;
+        lastUpdate = null;
+    }
+
+    public synchronized @Nullable NetmapUpdate lastUpdate() {
+        return lastUpdate;
+    }
+
+    /**
+     * Sends the stream's first message. This is the pending update, or a keepalive if the node is up to date. Without
+     * it, the node would receive nothing until the next change or ping and assume that this manager is down.
+     */
+    public void start(Revision revision) {
+        synchronized (this) {
+            if (ended || started) {
+                return;
+            }
+            initialLine = ByteBuffer.wrap(keepaliveLine(revision, PING_INTERVAL));
+            if (!tryStartWriting()) {
+                return;
+            }
+        }
+        writers.execute(this::writeNext);
+    }
+
+    /** Queues a JSON line for the client, replacing any unsent one. */
+    public void offer(byte[] line) {
+        put(line, false);
+    }
+
+    /** Queues the final line, after which the stream ends. */
+    public void finish(byte[] line) {
+        put(line, true);
+    }
+
+    private void put(byte[] line, boolean last) {
+        synchronized (this) {
+            if (ended || finalLineQueued) {
+                return;
+            }
+            pendingLine = ByteBuffer.wrap(line).asReadOnlyBuffer();
+            finalLineQueued = last;
+            if (last) {
+                pendingUpdate = null;
+            }
+            if (!tryStartWriting()) {
+                return;
+            }
+        }
+        writers.execute(this::writeNext);
+    }
+
+    /**
+     * Tries to become the only writer of this stream. Returns false if a write is already in progress. The caller must
+     * hold the lock and, if the result is true, start the write loop.
+     */
+    private boolean tryStartWriting() {
+        if (writing) {
+            return false;
+        }
+        writing = true;
+        progressNanos = System.nanoTime();
+        return true;
+    }
+
+    /**
+     * Probes the node and queues a keepalive line, if either is due. A write in progress stands in for the line.
+     *
+     * @param onAlive receives the age of a probe once the node has answered it
+     */
+    public void keepAlive(Revision revision, long now, Consumer<Duration> onAlive) {
+        boolean probing = prober.tick(now, onAlive);
+        Duration silence = prober.maxSilence(now);
+        synchronized (this) {
+            if (writing || (!probing && now - progressNanos < announcedSilence.toNanos())) {
+                return;
+            }
+            announcedSilence = silence;
+        }
+        offer(keepaliveLine(revision, silence));
+    }
+
+    /** Returns a keepalive line. If the next line may take longer than by default, it states the seconds until then. */
+    private static byte[] keepaliveLine(Revision revision, Duration silence) {
+        String next = silence.equals(PING_INTERVAL) ? "" : ",\"next\":" + silence.toSeconds();
+        return ("{\"ping\":" + revision.number() + next + "}\n").getBytes(StandardCharsets.US_ASCII);
+    }
+
+    /** Returns whether a write has made no progress for the given time. */
+    public synchronized boolean isStalled(long nanos) {
+        return writing && !ended && System.nanoTime() - progressNanos >= nanos;
+    }
+
+    private void writeNext() {
+        ByteBuffer line = nextBuffer();
+        if (line == null) {
+            return;
+        }
+        ByteBuffer chunk;
+        boolean last;
+        synchronized (this) {
+            chunk = line.slice(line.position(), Math.min(CHUNK_BYTES, line.remaining()));
+            line.position(line.position() + chunk.remaining());
+            last = finalLineQueued && pendingLine == null && !line.hasRemaining();
+        }
+        output.write(chunk, last, failure -> {
+            if (failure == null) {
+                onWritten(last);
+            } else {
+                end(failure);
+            }
+        });
+    }
+
+    /**
+     * Returns the next bytes to write to the stream. They are the rest of the current line, or else the next line. Null
+     * if there is nothing to write.
+     */
+    private @Nullable ByteBuffer nextBuffer() {
+        while (true) {
+            NetmapUpdate update;
+            synchronized (this) {
+                if (ended || (current != null && current.hasRemaining())) {
+                    return current;
+                }
+                update = pendingUpdate;
+                current = pendingLine == null && update == null ? initialLine : pendingLine;
+                pendingLine = null;
+                if (current != null || update == null) {
+                    writing = current != null;
+                    clearInitialLine();
+                    return current;
+                }
+            }
+            // Runs outside the lock because it may have to encode a full netmap.
+            NetmapUpdate.EncodedUpdate encoded = update.encodeAfter(position);
+            synchronized (this) {
+                if (ended) {
+                    return null;
+                }
+                if (encoded == null && pendingUpdate == update) {
+                    pendingUpdate = null;
+                    pendingSinceNanos = null;
+                } else if (encoded != null && pendingUpdate != null) {
+                    position = encoded.position();
+                    sendingSinceNanos = pendingSinceNanos;
+                    pendingSinceNanos = null;
+                    current = ByteBuffer.wrap(encoded.bytes()).asReadOnlyBuffer();
+                    clearInitialLine();
+                    return current;
+                }
+            }
+        }
+    }
+
+    // The caller must hold the lock.
+    private void clearInitialLine() {
+        started |= current != null;
+        initialLine = null;
+    }
+
+    private void onWritten(boolean last) {
+        Long since = null;
+        long now = System.nanoTime();
+        synchronized (this) {
+            progressNanos = now;
+            if (current == null || !current.hasRemaining()) {
+                since = sendingSinceNanos;
+                sendingSinceNanos = null;
+            }
+        }
+        if (since != null) {
+            onUpdateSent.accept(now - since);
+        }
+        if (last) {
+            if (markEnded()) {
+                output.end(null);
+            }
+        } else {
+            writers.execute(this::writeNext);
+        }
+    }
+
+    /** Aborts the stream because the client disconnected or stopped reading. */
+    public void end(Throwable cause) {
+        if (markEnded()) {
+            output.end(cause);
+        }
+    }
+
+    public void drop(String reason) {
+        end(new IOException(reason));
+    }
+
+    public synchronized boolean isEnded() {
+        return ended;
+    }
+
+    private boolean markEnded() {
+        synchronized (this) {
+            if (ended) {
+                return false;
+            }
+            ended = true;
+            pendingUpdate = null;
+            pendingLine = null;
+            initialLine = null;
+            current = null;
+        }
+        onEnd.accept(this);
+        return true;
+    }
+}

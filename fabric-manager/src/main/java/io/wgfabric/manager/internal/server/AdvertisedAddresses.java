@@ -1,0 +1,95 @@
+package io.wgfabric.manager.internal.server;
+
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.ManagerEndpoints;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.manager.internal.storage.HostPort;
+import io.wgfabric.manager.internal.storage.ServerSettings;
+import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.system.LogMessageThrottle;
+import io.wgfabric.protocol.internal.system.WireGuardPorts;
+import java.io.IOException;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/** The addresses that a manager advertises to other nodes, derived from its settings. */
+record AdvertisedAddresses(NodeEndpoints endpoints, ManagerEndpoints services) {
+    private static final long RESOLVE_RETRY_MILLIS = 1_000;
+
+    /** Returns a copy with the public key used to encrypt secrets for this manager. */
+    AdvertisedAddresses withKey(Bytes key) {
+        return new AdvertisedAddresses(
+                endpoints,
+                new ManagerEndpoints(services.api(), services.replication(), services.maxFeatureLevel(), key));
+    }
+
+    AdvertisedAddresses withPorts(WireGuardPorts ports) {
+        return new AdvertisedAddresses(ports.applyTo(endpoints), services);
+    }
+
+    /** Resolves this manager's advertised host name. Retries until it succeeds, as DNS may start late. */
+    static AdvertisedAddresses awaitResolvable(ServerSettings settings, int level, Consumer<String> progress) {
+        LogMessageThrottle logBackoff = null;
+        while (true) {
+            try {
+                return of(settings, level);
+            } catch (IOException e) {
+                if (logBackoff == null || logBackoff.isDue(System.nanoTime())) {
+                    progress.accept("waiting for advertised host " + settings.advertise()
+                            + (settings.replicationHost() == null
+                                    ? ""
+                                    : " and replication host " + settings.replicationHost())
+                            + " to resolve; to change it, use 'fabric server run --advertise HOST'");
+                }
+                logBackoff = logBackoff == null ? new LogMessageThrottle(System.nanoTime()) : logBackoff;
+                Sleeper.sleepMillis(RESOLVE_RETRY_MILLIS);
+            }
+        }
+    }
+
+    /** Repeats the DNS lookup of the host. Returns the new addresses, or this object if they are unchanged. */
+    AdvertisedAddresses resolveAgain(String host) throws IOException {
+        List<Address> resolved = HostPort.resolveAll(host);
+        return Set.copyOf(resolved).equals(Set.copyOf(endpoints.addresses()))
+                ? this
+                : new AdvertisedAddresses(
+                        new NodeEndpoints(resolved, endpoints.mainPort(), endpoints.sparePort()), services);
+    }
+
+    /** Returns a copy whose WireGuard endpoints include no overlay address. If none remains, the node keeps its own. */
+    AdvertisedAddresses withoutOverlayAddresses(FabricStateView view, Node node) {
+        List<Prefix> pools = view.cluster().map(Cluster::pools).orElse(List.of());
+        // Build the netmap only in the rare case that an address is in a pool.
+        List<Address> underlay = endpoints.addresses().stream()
+                .filter(address -> pools.stream().noneMatch(pool -> pool.contains(address))
+                        || !Netmap.of(view).orElseThrow().isOverlayAddress(address))
+                .toList();
+        return new AdvertisedAddresses(
+                new NodeEndpoints(
+                        underlay.isEmpty() ? node.endpoints().addresses() : underlay,
+                        endpoints.mainPort(),
+                        endpoints.sparePort()),
+                services);
+    }
+
+    static AdvertisedAddresses of(ServerSettings settings, int level) throws IOException {
+        if (settings.replicationHost() != null
+                && settings.replicationAddress().resolve().isUnresolved()) {
+            throw new IOException("cannot resolve host '" + settings.replicationHost() + "'; check --replication-host");
+        }
+        return new AdvertisedAddresses(
+                new NodeEndpoints(
+                        HostPort.resolveAll(settings.advertise()), settings.wireguardPort(), settings.sparePort()),
+                new ManagerEndpoints(
+                        settings.apiAddress().toString(),
+                        settings.replicationAddress().toString(),
+                        level,
+                        null));
+    }
+}

@@ -1,0 +1,149 @@
+package io.wgfabric.manager.internal.server;
+
+import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.internal.backup.Backup;
+import io.wgfabric.core.internal.codec.StateCodec;
+import io.wgfabric.core.internal.manager.ClusterKeyring;
+import io.wgfabric.core.internal.replica.FabricStateReplica;
+import io.wgfabric.core.internal.replica.OfflineStateLoader;
+import io.wgfabric.core.internal.state.InternalCommand.RecoverCluster;
+import io.wgfabric.core.internal.state.model.FabricState;
+import io.wgfabric.jgroups.internal.StoppedRaftLog;
+import io.wgfabric.manager.internal.storage.DataDirectory;
+import io.wgfabric.manager.internal.storage.DataDirectory.EpochState;
+import io.wgfabric.manager.internal.storage.FailedInitCleanupHook;
+import io.wgfabric.manager.internal.storage.PassphraseProvider;
+import io.wgfabric.manager.internal.storage.SealingKeyFile;
+import io.wgfabric.manager.internal.storage.ServerSettings;
+import io.wgfabric.protocol.internal.crypto.SecretCipher;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Restores a cluster from a verified backup after all managers are lost. It creates one new manager whose log starts
+ * from the backup's state, in the next epoch and without the old managers. Immutable.
+ */
+public final class BackupRestorer {
+    private final Backup.Header header;
+    private final FabricState state;
+    private final SecretCipher sealer;
+    private final byte[] sealingKey;
+
+    private BackupRestorer(Backup.Header header, FabricState state, byte[] sealingKey) {
+        this.header = header;
+        this.state = state;
+        this.sealingKey = sealingKey;
+        sealer = new SecretCipher(sealingKey);
+    }
+
+    /** A summary of a backup's contents. {@code managers} names the managers that a restore removes. */
+    public record BackupSummary(
+            ClusterId cluster,
+            long epoch,
+            Revision revision,
+            Bytes digest,
+            int nodes,
+            int tokens,
+            List<String> managers) {}
+
+    /**
+     * Reads and fully verifies a backup without changing anything.
+     *
+     * @param keyFile the sealing key file of any manager of the cluster
+     * @throws io.wgfabric.core.internal.backup.BackupException if the backup is unusable
+     */
+    public static BackupRestorer verify(byte[] contents, @Nullable Path keyFile, PassphraseProvider passphrase)
+            throws IOException {
+        Backup backup = Backup.parse(contents);
+        Backup.Header header = backup.header();
+        if (keyFile == null) {
+            throw new IOException("cannot decrypt the backup without its key (fingerprint " + header.sealedUnder()
+                    + "); copy the sealing.key file from a manager of cluster " + header.cluster()
+                    + " and pass it with --backup-key");
+        }
+        byte[] key = SealingKeyFile.open(keyFile, passphrase).sealingKey();
+        BackupRestorer restorer = new BackupRestorer(header, backup.open(new SecretCipher(key)), key);
+        ClusterKeyring.open(OfflineStateLoader.viewOf(restorer.state), restorer.sealer);
+        return restorer;
+    }
+
+    public BackupSummary summary() {
+        FabricStateView view = OfflineStateLoader.viewOf(state);
+        return new BackupSummary(
+                header.cluster(),
+                header.epoch(),
+                header.revision(),
+                header.digest(),
+                view.nodes().size(),
+                view.tokens().size(),
+                view.nodes().stream()
+                        .filter(Node::isManager)
+                        .map(node -> node.name().text())
+                        .toList());
+    }
+
+    /**
+     * Creates the new manager's data directory for {@link ManagerServer#run}. A failure leaves no files behind.
+     *
+     * @param user the user to record in the audit log
+     * @return the first revision of the new epoch
+     */
+    public Revision execute(
+            Path dataDirectory, ServerSettings settings, String user, String reason, ManagerDependencies environment)
+            throws IOException {
+        new NodeName(settings.name()).requireUnreserved();
+        AdvertisedAddresses baseAddresses = ManagerLauncher.preflight(settings, environment);
+        FabricStateView view = OfflineStateLoader.viewOf(state);
+        ManagerLauncher.requireUnderlayHost(
+                settings, view.cluster().orElseThrow().pools());
+        DataDirectory directory = DataDirectory.create(dataDirectory);
+        FabricStateReplica fabric = null;
+        FailedInitCleanupHook cleanupHook = FailedInitCleanupHook.register(directory);
+        long epoch = header.epoch() + 1;
+        try {
+            ClusterKeyring keyring = ClusterKeyring.open(view, sealer, environment.certificateLifetime());
+            BootstrapManagerIdentity manager = BootstrapManagerIdentity.prepare(keyring, environment.clock());
+            Path keyPath = directory.sealingKey(settings);
+            SealingKeyFile keyFile = SealingKeyFile.create(keyPath, sealingKey, environment.passphrase());
+            directory.markKeyFileCreated(keyPath);
+            directory.unlock(keyFile);
+            AdvertisedAddresses advertised =
+                    baseAddresses.withKey(keyFile.managerKey().publicKey());
+            directory.saveEpoch(new EpochState(epoch, true, null));
+            NodeId self = manager.self();
+            StoppedRaftLog.create(
+                    directory.raftDirectory(), header.cluster().text(), self.text(), StateCodec.encode(state));
+            fabric = new RaftReplicaLauncher(
+                            header.cluster(), self, manager.credentials(), new ManagerAddressBook(self))
+                    .open(epoch, settings, directory, environment);
+            Actor actor = Actor.system(user);
+            BootstrapCommandSubmitter.submit(
+                    fabric, actor, "recover:" + epoch, new RecoverCluster(epoch, self, reason));
+            ManagerLauncher.storeInitial(manager, directory, settings, advertised);
+            ManagerLauncher.registerInitial(keyring, fabric, actor, directory, advertised);
+            Revision revision = fabric.view().revision();
+            directory.saveSettings(settings);
+            ManagerLauncher.cleanUp(directory, fabric, false);
+            return revision;
+        } catch (IOException | RuntimeException e) {
+            ManagerLauncher.cleanUp(directory, fabric, true);
+            throw e;
+        } finally {
+            cleanupHook.close();
+        }
+    }
+
+    @Override
+    public String toString() {
+        return "BackupRestorer[" + header + "]";
+    }
+}

@@ -1,0 +1,61 @@
+package io.wgfabric.manager.internal.server;
+
+import io.wgfabric.manager.internal.storage.PassphraseProvider;
+import io.wgfabric.protocol.internal.FeatureLevels;
+import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.function.Consumer;
+
+/**
+ * The injected dependencies of a manager.
+ *
+ * @param agentLauncher used only if the settings enable the tunnel
+ * @param progress receives one-line progress messages during a slow startup
+ * @param featureLevel the highest feature level that this build supports
+ * @param passphrase supplies the passphrase of the sealing key file
+ * @param certificateLifetime the validity period of the node certificates that this manager issues
+ */
+public record ManagerDependencies(
+        ManagerHttpServer frontend,
+        ReplicatedLogFactory logFactory,
+        AgentLauncher agentLauncher,
+        InstantSource clock,
+        Consumer<String> progress,
+        int featureLevel,
+        PassphraseProvider passphrase,
+        Duration certificateLifetime) {
+
+    public ManagerDependencies(
+            ManagerHttpServer frontend,
+            ReplicatedLogFactory logFactory,
+            AgentLauncher agentLauncher,
+            InstantSource clock,
+            Consumer<String> progress) {
+        this(
+                frontend,
+                logFactory,
+                agentLauncher,
+                clock,
+                progress,
+                FeatureLevels.LATEST,
+                PassphraseProvider.NONE,
+                CertificateAuthority.NODE_CERT_LIFETIME);
+    }
+
+    /** Returns a copy that imitates a release with another feature level, for tests. */
+    ManagerDependencies withFeatureLevel(int level) {
+        return new ManagerDependencies(
+                frontend, logFactory, agentLauncher, clock, progress, level, passphrase, certificateLifetime);
+    }
+
+    public ManagerDependencies withPassphrase(PassphraseProvider provider) {
+        return new ManagerDependencies(
+                frontend, logFactory, agentLauncher, clock, progress, featureLevel, provider, certificateLifetime);
+    }
+
+    ManagerDependencies withCertificateLifetime(Duration lifetime) {
+        return new ManagerDependencies(
+                frontend, logFactory, agentLauncher, clock, progress, featureLevel, passphrase, lifetime);
+    }
+}

@@ -1,0 +1,345 @@
+package io.wgfabric.manager.internal.server;
+
+import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.core.AgentlessDeviceService;
+import io.wgfabric.core.NodeJoinService;
+import io.wgfabric.core.TokenIssuer;
+import io.wgfabric.core.internal.manager.ClusterKeyring;
+import io.wgfabric.core.internal.manager.NetmapPublisher;
+import io.wgfabric.core.internal.manager.PresharedKeyIssuer;
+import io.wgfabric.core.internal.manager.RejectedRequestAuditor;
+import io.wgfabric.core.internal.manager.SealingKeyRotation;
+import io.wgfabric.core.internal.manager.SigningKeyRotation;
+import io.wgfabric.core.internal.presence.NodePresenceTracker;
+import io.wgfabric.core.internal.presence.OutdatedNetmapDetector;
+import io.wgfabric.core.internal.replica.FabricStateReplica;
+import io.wgfabric.manager.internal.relay.Relay;
+import io.wgfabric.manager.internal.relay.RelayKeyIssuer;
+import io.wgfabric.manager.internal.rest.ObservedPeerEndpoints;
+import io.wgfabric.manager.internal.rest.RestApiDependencies;
+import io.wgfabric.manager.internal.rest.RestService;
+import io.wgfabric.manager.internal.rest.auth.PermissiveClientTrustManager;
+import io.wgfabric.manager.internal.storage.DataDirectory;
+import io.wgfabric.manager.internal.storage.FileKeyServer;
+import io.wgfabric.manager.internal.storage.HostPort;
+import io.wgfabric.manager.internal.storage.PassphraseProvider;
+import io.wgfabric.manager.internal.storage.SealingKeyFile;
+import io.wgfabric.manager.internal.storage.ServerSettings;
+import io.wgfabric.manager.internal.tls.ServerKeyManager;
+import io.wgfabric.protocol.internal.client.ControlPlaneException;
+import io.wgfabric.protocol.internal.storage.IdentityStore;
+import io.wgfabric.protocol.internal.system.MonotonicClock;
+import io.wgfabric.protocol.internal.system.NetworkConfigException;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A running manager: a server that holds a Raft replica of the cluster state and serves the REST API. It serves from
+ * the moment {@link #init}, {@link #join} or {@link #run} returns until it is closed.
+ */
+public final class ManagerServer implements AutoCloseable {
+    private static final Logger LOGGER = System.getLogger(ManagerServer.class.getName());
+
+    private final RestApiDependencies context;
+    private final ServerSettings settings;
+    private final IdentityStore node;
+    private final CountDownLatch stopped = new CountDownLatch(1);
+    private final AtomicBoolean closing = new AtomicBoolean();
+    private final AtomicBoolean removed = new AtomicBoolean();
+    private volatile @Nullable Throwable haltCause;
+
+    /** The resources to close, in reverse order of creation. */
+    private final Deque<AutoCloseable> resources = new ArrayDeque<>();
+
+    private ManagerServer(RestApiDependencies context, ServerSettings settings, IdentityStore node) {
+        this.context = context;
+        this.settings = settings;
+        this.node = node;
+    }
+
+    /** Bootstraps a new cluster with this machine as its first manager. A failure leaves no files behind. */
+    public static ManagerServer init(
+            Path dataDirectory, ServerSettings settings, List<Prefix> pools, ManagerDependencies environment)
+            throws IOException {
+        return ManagerLauncher.init(dataDirectory, settings, pools, environment);
+    }
+
+    /** Joins a cluster through the managers listed in the token. */
+    public static ManagerServer join(
+            Path dataDirectory, ServerSettings settings, String token, ManagerDependencies environment)
+            throws IOException {
+        return join(dataDirectory, settings, token, List.of(), environment);
+    }
+
+    /**
+     * Joins a cluster as an additional manager. Waits for an existing manager to respond, and returns once this one is
+     * a voter.
+     *
+     * @param managers API addresses to try before those listed in the token
+     * @throws ControlPlaneException if the cluster rejects the join, in which case no files are left behind
+     */
+    public static ManagerServer join(
+            Path dataDirectory,
+            ServerSettings settings,
+            String token,
+            List<HostPort> managers,
+            ManagerDependencies environment)
+            throws IOException {
+        return ManagerLauncher.join(dataDirectory, settings, token, managers, environment);
+    }
+
+    /** Restarts an existing manager with the given settings, which are persisted. */
+    public static ManagerServer run(Path dataDirectory, ServerSettings settings, ManagerDependencies environment)
+            throws IOException {
+        return run(dataDirectory, settings, List.of(), environment);
+    }
+
+    /**
+     * Restarts an existing manager and returns once a quorum is connected. {@code managers} lists additional API
+     * addresses of the other managers.
+     */
+    public static ManagerServer run(
+            Path dataDirectory, ServerSettings settings, List<HostPort> managers, ManagerDependencies environment)
+            throws IOException {
+        return ManagerLauncher.run(dataDirectory, settings, managers, environment);
+    }
+
+    /** Changes the passphrase of a stopped manager. A null passphrase leaves its secret files unencrypted. */
+    public static void changePassphrase(
+            Path dataDirectory, PassphraseProvider passphrase, byte @Nullable [] newPassphrase) throws IOException {
+        try (DataDirectory directory = DataDirectory.open(dataDirectory)) {
+            SealingKeyFile keyFile = SealingKeyFile.open(directory.sealingKey(directory.settings()), passphrase);
+            keyFile.changePassphrase(newPassphrase);
+            directory.unlock(keyFile);
+            directory.convertSecretFiles();
+        }
+    }
+
+    /** Returns whether the directory contains a manager that has bootstrapped or joined a cluster. */
+    public static boolean exists(Path dataDirectory) throws IOException {
+        return DataDirectory.localAddress(dataDirectory).isPresent();
+    }
+
+    /** Deletes the leftovers of an unfinished bootstrap or join. Fails if the directory holds a manager. */
+    public static void clear(Path dataDirectory) throws IOException {
+        try (DataDirectory directory = DataDirectory.create(dataDirectory)) {
+            directory.discard();
+        }
+    }
+
+    /** Removes a stopped manager's interfaces, host rules and data directory, without notifying the cluster. */
+    public static void erase(Path dataDirectory, PassphraseProvider passphrase) throws IOException {
+        try (DataDirectory directory = DataDirectory.open(dataDirectory)) {
+            directory.unlockIfEncrypted(passphrase);
+            InProcessAgentLauncher.tearDown(directory.identityStore());
+            directory.discard();
+        }
+    }
+
+    public static ServerSettings settings(Path dataDirectory) throws IOException {
+        return DataDirectory.settings(dataDirectory);
+    }
+
+    /** Starts a manager's REST API and other services. On success, the server owns the data directory and replica. */
+    static ManagerServer serve(
+            DataDirectory directory,
+            ServerSettings settings,
+            AdvertisedAddresses advertised,
+            ManagerAddressBook addressBook,
+            FabricStateReplica fabric,
+            ManagerDependencies environment,
+            SealingKeyFile keyFile,
+            ManagerCredentials credentials)
+            throws IOException {
+        IdentityStore node = directory.identityStore();
+        SealingKeyUpdater sealingKeyUpdater =
+                new SealingKeyUpdater(keyFile, node.identity().node());
+        ClusterKeyring keyring =
+                ClusterKeyring.tracking(fabric::view, sealingKeyUpdater::sealerFor, environment.certificateLifetime());
+        NetmapPublisher netmaps = NetmapPublisher.of(fabric, keyring);
+        RejectedRequestAuditor refusals = new RejectedRequestAuditor();
+        NodePresenceTracker presence = new NodePresenceTracker(new MonotonicClock(environment.clock()));
+        fabric.onDatagram(presence::onGossip);
+        Function<FabricStateView, Bytes> sealingKey = sealingKeyUpdater::keyFor;
+        RestApiDependencies context = new RestApiDependencies(
+                fabric,
+                keyring,
+                new NodeJoinService(
+                        fabric, keyring, netmaps, refusals, sealingKey, fabric.clock(), presence::isOffline),
+                new TokenIssuer(fabric, keyring),
+                new SealingKeyRotation(fabric, sealingKey),
+                new SigningKeyRotation(fabric, keyring, sealingKey, fabric.clock()),
+                new PresharedKeyIssuer(fabric, sealingKey),
+                new RelayKeyIssuer(() -> sealingKey.apply(fabric.view())),
+                new AgentlessDeviceService(fabric, keyring, refusals, presence, sealingKey),
+                netmaps,
+                refusals,
+                presence,
+                new ObservedPeerEndpoints(),
+                new OutdatedNetmapDetector(),
+                node.identity().node(),
+                fabric.clock());
+        ManagerServer server = new ManagerServer(context, settings, node);
+        try {
+            // Not earlier: a key file that does not belong to the cluster must not encrypt anything.
+            directory.convertSecretFiles();
+            if (keyFile.hasPassphrase()) {
+                server.resources.addFirst(FileKeyServer.start(directory, keyFile));
+            }
+            server.startServices(directory, advertised, addressBook, sealingKeyUpdater, credentials, environment);
+        } catch (IOException | RuntimeException e) {
+            server.closeResources();
+            throw e;
+        }
+        server.resources.addLast(fabric);
+        server.resources.addLast(directory);
+        return server;
+    }
+
+    private void startServices(
+            DataDirectory directory,
+            AdvertisedAddresses advertised,
+            ManagerAddressBook addressBook,
+            SealingKeyUpdater sealingKeyUpdater,
+            ManagerCredentials credentials,
+            ManagerDependencies environment)
+            throws IOException {
+        RestService service = new RestService(context);
+        resources.addFirst(service);
+        var trust = new PermissiveClientTrustManager(credentials.trustBundle().activeCa());
+        var renewer = new ManagerCertificateRenewer(
+                node, credentials, context.fabric().clock(), settings);
+        // The first client must already see this manager's current names.
+        ManagerBackgroundTasks.runAll(
+                () -> renewer.renewIfNeeded(context.fabric().view(), context.keyring()));
+        var keyManager = new ServerKeyManager(credentials.keyManager(), settings.tlsOrDefault());
+        resources.addFirst(environment.frontend().serve(service, keyManager, trust, settings));
+        ManagerBackgroundTasks tasks = new ManagerBackgroundTasks(
+                context,
+                settings,
+                advertised,
+                addressBook,
+                sealingKeyUpdater,
+                renewer,
+                directory,
+                credentials,
+                this::onRemoved,
+                this::onHalted);
+        resources.addFirst(tasks);
+        tasks.start();
+        tasks.schedule(ServerKeyManager.RELOAD_INTERVAL, keyManager::reload);
+        startUdpRelay(service.relay(), advertised);
+        if (settings.stunPort() != 0) {
+            resources.addFirst(StunServer.start(settings.bind(), settings.stunPort()));
+        }
+        if (settings.tunnel()) {
+            AgentLauncher.RunningAgent agent = environment.agentLauncher().start(node, settings);
+            resources.addFirst(agent);
+            context.observedEndpoints().setSource(agent::observedEndpoint);
+        }
+        ClusterId cluster = context.keyring().cluster();
+        String api = advertised.services().api();
+        LOGGER.log(Level.INFO, "Manager {0} is serving cluster {1} at {2}", self().name(), cluster, api);
+    }
+
+    /** A busy UDP port is not fatal, because nodes can still use the relay over TLS. */
+    private void startUdpRelay(Relay relay, AdvertisedAddresses advertised) {
+        try {
+            var unused = relay.listen(
+                    new InetSocketAddress(settings.bind(), settings.port()),
+                    advertised.endpoints().addresses());
+        } catch (IOException e) {
+            LOGGER.log(Level.WARNING, "Relaying only over TLS: {0}", e.getMessage());
+        }
+    }
+
+    private void onRemoved() {
+        if (removed.compareAndSet(false, true)) {
+            closeAsync();
+        }
+    }
+
+    private void onHalted() {
+        haltCause = context.fabric().haltCause();
+        closeAsync();
+    }
+
+    /** Closes the server on a new thread. A background task can call this without deadlocking. */
+    private void closeAsync() {
+        new Thread(this::close, "fabric-stop").start();
+    }
+
+    public Node self() {
+        return context.fabric().view().node(context.self()).orElseThrow();
+    }
+
+    public TokenIssuer tokens() {
+        return context.tokens();
+    }
+
+    /** Returns this manager's replica of the cluster state. It is closed together with the server. */
+    public FabricStateReplica fabric() {
+        return context.fabric();
+    }
+
+    public ServerSettings settings() {
+        return settings;
+    }
+
+    /** Blocks until the server is closed. Returns whether this manager was removed from the cluster. */
+    public boolean awaitStop() throws InterruptedException {
+        stopped.await();
+        return removed.get();
+    }
+
+    /** Returns the failure that halted this server, such as a disk error, if any. */
+    public @Nullable Throwable haltCause() {
+        return haltCause;
+    }
+
+    /** Stops the server. Transfers Raft leadership and keeps the data directory for the next start. Idempotent. */
+    @Override
+    public void close() {
+        if (closing.compareAndSet(false, true)) {
+            closeResources();
+            if (removed.get()) {
+                tearDownInterfaces();
+            }
+            stopped.countDown();
+        }
+    }
+
+    /** Deletes the WireGuard interfaces of a removed manager. A normal shutdown leaves the tunnels up. */
+    private void tearDownInterfaces() {
+        try {
+            InProcessAgentLauncher.tearDown(node);
+        } catch (IOException | NetworkConfigException e) {
+            LOGGER.log(Level.ERROR, e.getMessage());
+        }
+    }
+
+    private void closeResources() {
+        for (AutoCloseable resource = resources.pollFirst(); resource != null; resource = resources.pollFirst()) {
+            try {
+                resource.close();
+            } catch (Exception e) {
+                LOGGER.log(
+                        Level.WARNING, "Failed to close " + resource.getClass().getSimpleName(), e);
+            }
+        }
+    }
+}

@@ -1,0 +1,73 @@
+package io.wgfabric.manager.internal.server;
+
+import io.wgfabric.manager.internal.storage.ServerSettings;
+import io.wgfabric.protocol.internal.system.NetworkConfigException;
+import io.wgfabric.protocol.internal.system.UdpPortAvailabilityChecker;
+import java.io.IOException;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+
+/** Checks that a manager's ports are available before any state is written. */
+public final class PortChecker {
+    private PortChecker() {}
+
+    static void check(ServerSettings settings, ManagerDependencies environment) throws IOException {
+        checkProcessPorts(settings, environment);
+        if (settings.tunnel()) {
+            try {
+                UdpPortAvailabilityChecker.requireFreeWireGuard(settings.wireguardPort(), settings.sparePort());
+            } catch (NetworkConfigException e) {
+                throw new IOException(e.getMessage(), e);
+            }
+        }
+    }
+
+    public static void checkApiPort(ServerSettings settings) throws IOException {
+        requireFreeTcp(bindAddress(settings), settings.port(), "--port");
+    }
+
+    private static InetAddress bindAddress(ServerSettings settings) throws IOException {
+        try {
+            return InetAddress.getByName(settings.bind());
+        } catch (IOException e) {
+            throw new IOException("cannot resolve bind address '" + settings.bind() + "'; set another with --bind", e);
+        }
+    }
+
+    /**
+     * Checks that the manager's ports are free. Skips the WireGuard ports, which stay bound while the manager is
+     * stopped.
+     */
+    static void checkProcessPorts(ServerSettings settings, ManagerDependencies environment) throws IOException {
+        environment.frontend().check(settings);
+        InetAddress bind = bindAddress(settings);
+        if (environment.logFactory().usesReplicationPort()) {
+            requireFreeTcp(bind, settings.replicationPort(), "--replication-port");
+        }
+        if (settings.stunPort() != 0) {
+            requireFreeUdp(bind, settings.stunPort());
+        }
+    }
+
+    private static void requireFreeUdp(InetAddress bind, int port) throws IOException {
+        try (DatagramSocket socket = new DatagramSocket(null)) {
+            socket.bind(new InetSocketAddress(bind, port));
+        } catch (IOException e) {
+            String remedy = "choose another with --stun-port, or 0 to disable STUN";
+            throw new IOException("cannot bind UDP port " + port + " (" + e.getMessage() + "); " + remedy, e);
+        }
+    }
+
+    private static void requireFreeTcp(InetAddress bind, int port, String option) throws IOException {
+        try (ServerSocket socket = new ServerSocket()) {
+            // Match the server's own setting, so that connections in TIME_WAIT do not make the port look busy.
+            socket.setReuseAddress(true);
+            socket.bind(new InetSocketAddress(bind, port));
+        } catch (IOException e) {
+            throw new IOException(
+                    "cannot bind TCP port " + port + " (" + e.getMessage() + "); choose another with " + option, e);
+        }
+    }
+}

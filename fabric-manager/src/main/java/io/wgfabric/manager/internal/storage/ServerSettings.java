@@ -1,0 +1,151 @@
+package io.wgfabric.manager.internal.storage;
+
+import java.nio.file.Path;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The settings of a manager, persisted as {@code settings.json} in its data directory.
+ *
+ * @param advertise the host name or address at which other nodes reach this manager
+ * @param advertisedPort the API port as seen by other nodes
+ * @param sparePort the UDP port of the standby WireGuard interface, which carries traffic during a key rotation
+ * @param stunPort the UDP port of the STUN server, or 0 to disable it
+ * @param tunnel whether this manager joins the mesh, which requires permission to create interfaces
+ * @param sealingKey the path of the sealing key file, or null for {@code sealing.key} in the data directory
+ * @param tls the HTTPS certificates, or null for the defaults
+ * @param replicationHost the host at which other managers reach the replication port, or null for {@code advertise}
+ */
+public record ServerSettings(
+        String name,
+        String advertise,
+        int advertisedPort,
+        String bind,
+        int port,
+        int replicationPort,
+        int wireguardPort,
+        int sparePort,
+        int stunPort,
+        String interfaceName,
+        boolean tunnel,
+        @Nullable String sealingKey,
+        @Nullable TlsSettings tls,
+        @Nullable String replicationHost) {
+    public static final int DEFAULT_PORT = 7443;
+    public static final int DEFAULT_REPLICATION_PORT = 7800;
+    public static final int DEFAULT_WIREGUARD_PORT = 51820;
+    public static final String DEFAULT_BIND = "0.0.0.0";
+    public static final String DEFAULT_INTERFACE = "wgf0";
+
+    public ServerSettings {
+        // Omit the defaults, so that the file lists only what the operator has chosen.
+        tls = TlsSettings.DEFAULT.equals(tls) ? null : tls;
+        replicationHost = advertise.equals(replicationHost) ? null : replicationHost;
+        IntStream.of(advertisedPort, port, replicationPort, wireguardPort, sparePort)
+                .forEach(ServerSettings::checkPort);
+        if (stunPort != 0) {
+            checkPort(stunPort);
+        }
+        if (port == replicationPort) {
+            throw new IllegalArgumentException("the API port and the replication port must differ");
+        }
+        if (wireguardPort == sparePort) {
+            throw new IllegalArgumentException("the WireGuard port (--wireguard-port) and the port used "
+                    + "during key rotation (--spare-port) must differ");
+        }
+        if (stunPort == wireguardPort || stunPort == sparePort) {
+            throw new IllegalArgumentException("the STUN port must differ from the WireGuard ports");
+        }
+    }
+
+    /** Creates settings with the default location for the secrets encryption key. That is the data directory. */
+    public ServerSettings(
+            String name,
+            String advertise,
+            int advertisedPort,
+            String bind,
+            int port,
+            int replicationPort,
+            int wireguardPort,
+            int sparePort,
+            int stunPort,
+            String interfaceName,
+            boolean tunnel) {
+        this(
+                name,
+                advertise,
+                advertisedPort,
+                bind,
+                port,
+                replicationPort,
+                wireguardPort,
+                sparePort,
+                stunPort,
+                interfaceName,
+                tunnel,
+                null,
+                null,
+                null);
+    }
+
+    /** Returns a copy that stores the encryption key for cluster secrets in the given file. */
+    public ServerSettings withSealingKey(Path file) {
+        return new ServerSettings(
+                name,
+                advertise,
+                advertisedPort,
+                bind,
+                port,
+                replicationPort,
+                wireguardPort,
+                sparePort,
+                stunPort,
+                interfaceName,
+                tunnel,
+                file.toAbsolutePath().normalize().toString(),
+                tls,
+                replicationHost);
+    }
+
+    public ServerSettings withWireGuardPorts(int main, int spare) {
+        return new ServerSettings(
+                name,
+                advertise,
+                advertisedPort,
+                bind,
+                port,
+                replicationPort,
+                main,
+                spare,
+                stunPort,
+                interfaceName,
+                tunnel,
+                sealingKey,
+                tls,
+                replicationHost);
+    }
+
+    public TlsSettings tlsOrDefault() {
+        return tls == null ? TlsSettings.DEFAULT : tls;
+    }
+
+    /** Returns the address at which other managers reach this one for replication. */
+    public HostPort replicationAddress() {
+        return new HostPort(replicationHost == null ? advertise : replicationHost, replicationPort);
+    }
+
+    public HostPort apiAddress() {
+        return new HostPort(advertise, advertisedPort);
+    }
+
+    /** Returns the address at which local clients reach the REST API, regardless of the advertised address. */
+    public HostPort localAddress() {
+        return new HostPort(bind.equals(DEFAULT_BIND) || bind.equals("::") ? "127.0.0.1" : bind, port);
+    }
+
+    private static void checkPort(int port) {
+        if (port < 1 || port > 65_535) {
+            throw new IllegalArgumentException("port must be between 1 and 65535, got " + port);
+        }
+    }
+}

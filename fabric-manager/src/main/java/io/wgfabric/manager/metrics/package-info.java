@@ -1,5 +1,0 @@
-/** Prometheus metrics about the cluster's nodes and the Raft log. */
-@NullMarked
-package io.wgfabric.manager.metrics;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The relay, which forwards encrypted WireGuard packets between nodes that have no direct path. */
-@NullMarked
-package io.wgfabric.manager.relay;
-
-import org.jspecify.annotations.NullMarked;

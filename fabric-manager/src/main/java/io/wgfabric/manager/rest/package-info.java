@@ -1,5 +1,0 @@
-/** The manager's REST API: authentication, the route table and netmap update streams. */
-@NullMarked
-package io.wgfabric.manager.rest;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Routes, request dispatch, caller identities and problem responses (RFC 9457). */
-@NullMarked
-package io.wgfabric.manager.rest.routing;
-
-import org.jspecify.annotations.NullMarked;

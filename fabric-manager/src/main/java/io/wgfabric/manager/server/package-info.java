@@ -1,5 +1,0 @@
-/** The manager lifecycle: data directory, startup, replicated log and background tasks. */
-@NullMarked
-package io.wgfabric.manager.server;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** A manager's data directory, settings and key files. */
-@NullMarked
-package io.wgfabric.manager.storage;
-
-import org.jspecify.annotations.NullMarked;

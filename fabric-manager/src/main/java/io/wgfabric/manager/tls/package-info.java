@@ -1,5 +1,0 @@
-/** The certificates of a manager's HTTPS port, and the choice between them. */
-@NullMarked
-package io.wgfabric.manager.tls;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,178 @@
+package io.wgfabric.manager.internal.rest.openapi;
+
+import static io.wgfabric.manager.internal.rest.openapi.ScalarSchemas.ofType;
+
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.wgfabric.api.common.TextEnum;
+import io.wgfabric.api.common.TextOf;
+import io.wgfabric.manager.internal.rest.routing.ProblemDetails;
+import io.wgfabric.protocol.internal.codec.Json;
+import io.wgfabric.protocol.internal.wire.Page;
+import java.lang.reflect.AnnotatedParameterizedType;
+import java.lang.reflect.AnnotatedType;
+import java.lang.reflect.AnnotatedTypeVariable;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.RecordComponent;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * Generates JSON Schemas (draft 2020-12) for the types that {@link Json} reads and writes. Non-nullable components are
+ * required, and descriptions come from Javadoc. Unknown types are rejected so that nothing stays undocumented.
+ */
+final class JsonSchemaGenerator {
+    private final JavadocReader javadoc;
+    private final SortedMap<String, ObjectNode> components = new TreeMap<>();
+    private final Map<String, Class<?>> typesByName = new HashMap<>();
+
+    JsonSchemaGenerator(JavadocReader javadoc) {
+        this.javadoc = javadoc;
+    }
+
+    /** Returns the named schemas that have been generated so far. */
+    SortedMap<String, ObjectNode> components() {
+        return components;
+    }
+
+    /** Returns the schema of a type, or a reference to it. A {@link TextEnum} stands for its text form. */
+    ObjectNode of(Class<?> type) {
+        if (type == JsonNode.class) {
+            return ofType("object");
+        }
+        return ScalarSchemas.primitive(type).orElseGet(() -> component(SchemaNames.of(type), type, () -> define(type)));
+    }
+
+    ObjectNode pageOf(Class<?> itemType) {
+        return component(SchemaNames.of(itemType) + "Page", Page.class, () -> {
+            ObjectNode page = recordSchema(Page.class);
+            page.withObject("/properties/items").set("items", of(itemType));
+            return page;
+        });
+    }
+
+    /** Returns a reference to the schema of error responses, whose {@code type} is an enum of all problem types. */
+    ObjectNode problem() {
+        ObjectNode types = component(
+                "ProblemType",
+                ProblemDetails.class,
+                () -> enumSchema("ProblemType", ProblemDetails.PREFIX, ProblemDetails.slugs())
+                        .put("description", "The type of an error. Later versions may add types."));
+        return component("Problem", ProblemDetails.class, () -> {
+            ObjectNode problem = recordSchema(ProblemDetails.class);
+            problem.withObject("/properties/type").setAll(types).remove("type");
+            return problem;
+        });
+    }
+
+    private ObjectNode component(String name, Class<?> type, Supplier<ObjectNode> definition) {
+        Class<?> previous = typesByName.putIfAbsent(name, type);
+        if (previous == null) {
+            components.put(name, definition.get());
+        } else if (previous != type) {
+            throw new IllegalStateException(
+                    previous + " and " + type + " are both named " + name + "; see SchemaNames");
+        }
+        return Json.mapper().createObjectNode().put("$ref", "#/components/schemas/" + name);
+    }
+
+    private ObjectNode define(Class<?> type) {
+        if (type.isEnum()) {
+            return describedEnum(SchemaNames.of(type), type, true);
+        }
+        return ScalarSchemas.valueType(type)
+                .map(schema -> schema.put("description", javadoc.describe(type)))
+                .orElseGet(() -> recordSchema(type));
+    }
+
+    private ObjectNode recordSchema(Class<?> type) {
+        if (!type.isRecord()) {
+            throw new IllegalStateException("no JSON schema for " + type + "; add it to ScalarSchemas");
+        }
+        ObjectNode schema = ofType("object").put("description", javadoc.describe(type));
+        addProperties(schema, type, true, "");
+        return schema;
+    }
+
+    /** Adds the components of a record. The description of an unwrapped component is a note on each of its own. */
+    private void addProperties(ObjectNode schema, Class<?> type, boolean alwaysPresent, String note) {
+        for (RecordComponent component : type.getRecordComponents()) {
+            boolean required = alwaysPresent && !component.getAnnotatedType().isAnnotationPresent(Nullable.class);
+            String description = javadoc.describe(component);
+            if (component.getAccessor().isAnnotationPresent(JsonUnwrapped.class)) {
+                addProperties(schema, component.getType(), required, description);
+                continue;
+            }
+            ObjectNode property = ofProperty(component.getAnnotatedType());
+            if (!description.isEmpty()) {
+                property.put("description", (description + " " + note).strip());
+            }
+            schema.withObjectProperty("properties").set(component.getName(), property);
+            if (required) {
+                schema.withArrayProperty("required").add(component.getName());
+            }
+        }
+    }
+
+    private ObjectNode ofProperty(AnnotatedType type) {
+        TextOf textOf = type.getAnnotation(TextOf.class);
+        if (textOf != null) {
+            return of(textOf.value());
+        }
+        if (type instanceof AnnotatedTypeVariable) {
+            return ofType("object");
+        }
+        if (type instanceof AnnotatedParameterizedType generic) {
+            AnnotatedType[] arguments = generic.getAnnotatedActualTypeArguments();
+            Class<?> container = (Class<?>) ((ParameterizedType) generic.getType()).getRawType();
+            if (Collection.class.isAssignableFrom(container)) {
+                return ofType("array").set("items", ofProperty(arguments[0]));
+            }
+            return Map.class.isAssignableFrom(container)
+                    ? ofType("object").set("additionalProperties", ofProperty(arguments[1]))
+                    : of(container);
+        }
+        Class<?> plain = (Class<?>) type.getType();
+        if (TextEnum.class.isAssignableFrom(plain)) {
+            // Stored records hold the enum itself, which is serialized by name.
+            String name = "Stored" + SchemaNames.of(plain);
+            return component(name, plain, () -> describedEnum(name, plain, false));
+        }
+        return of(plain);
+    }
+
+    private ObjectNode describedEnum(String name, Class<?> type, boolean preferText) {
+        List<String> values = new ArrayList<>();
+        StringBuilder description = new StringBuilder(javadoc.describe(type)).append('\n');
+        for (Enum<?> constant : (Enum<?>[]) type.getEnumConstants()) {
+            String value = preferText && constant instanceof TextEnum text ? text.text() : constant.name();
+            values.add(value);
+            String meaning = javadoc.describe(constant);
+            if (!meaning.isEmpty()) {
+                description.append("\n- `").append(value).append("`: ").append(meaning);
+            }
+        }
+        return enumSchema(name, "", values)
+                .put("description", description.toString().stripTrailing());
+    }
+
+    /** Names each constant after its enum, because all constants of a generated Go client share one namespace. */
+    private static ObjectNode enumSchema(String name, String valuePrefix, Collection<String> values) {
+        ObjectNode schema = ofType("string");
+        for (String value : values) {
+            String constant = name.replaceAll("(?<=.)(?=[A-Z])", "_") + "_" + value.replace('-', '_');
+            schema.withArrayProperty("enum").add(valuePrefix + value);
+            schema.withArrayProperty("x-enum-varnames").add(constant.toUpperCase(Locale.ROOT));
+        }
+        return schema;
+    }
+}

@@ -1,0 +1,191 @@
+package io.wgfabric.manager.internal.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.Command;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.OperatorId;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.api.node.ManagerEndpoints;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.Operator;
+import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
+import io.wgfabric.core.internal.log.RaftMemberStatus;
+import io.wgfabric.core.internal.log.ReplicatedLog;
+import io.wgfabric.core.internal.replica.FabricStateReplica;
+import io.wgfabric.core.internal.state.InternalCommand;
+import io.wgfabric.protocol.internal.crypto.NodeIdentity;
+import io.wgfabric.protocol.internal.wire.RaftRole;
+import java.lang.reflect.Proxy;
+import java.net.InetAddress;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class ReplicationAuthorizerTest {
+    private static final ClusterId CLUSTER = ClusterId.of(1);
+
+    private final FabricStateReplica fabric =
+            FabricStateReplica.open(new InMemoryReplicatedLog(), InstantSource.system());
+    private int requests;
+
+    @BeforeEach
+    void bootstrapCluster() {
+        submit(new InternalCommand.BootstrapCluster(
+                CLUSTER,
+                1,
+                List.of(Prefix.parse("10.0.0.0/16")),
+                Bytes.of(new byte[] {1}),
+                new TreeMap<>(),
+                new TreeMap<>(),
+                new Operator(OperatorId.of(1), "admin", Operator.AccessLevel.ADMIN, Bytes.of(new byte[32]))));
+        TokenId token = TokenId.of(1);
+        submit(new InternalCommand.CreateToken(
+                token, NodeRole.MGMT, null, Duration.ofHours(1), 3, Collections.emptySortedSet(), null, false));
+        for (int manager = 1; manager <= 3; manager++) {
+            submit(
+                    new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"),
+                    new InternalCommand.JoinNode(
+                            token,
+                            NodeId.of(manager),
+                            NodeRole.MGMT,
+                            new NodeName("m" + manager),
+                            new NodePublicKeys(key(2 * manager), key(2 * manager + 1)),
+                            new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821),
+                            new ManagerEndpoints("m:7443", "m:7800")));
+        }
+    }
+
+    @AfterEach
+    void close() {
+        fabric.close();
+    }
+
+    private void submit(Command command) {
+        submit(Actor.system("test"), command);
+    }
+
+    private void submit(Actor actor, Command command) {
+        fabric.submit(actor, new RequestId("r" + requests++), command)
+                .toCompletableFuture()
+                .join()
+                .orThrow();
+    }
+
+    private static PublicKey key(int seed) {
+        return PublicKey.of(ByteBuffer.allocate(PublicKey.BYTES)
+                .putInt(seed)
+                .put(31, (byte) 1)
+                .array());
+    }
+
+    private static ReplicatedLog fakeLog(RaftRole role) {
+        RaftMemberStatus status = new RaftMemberStatus("x", role, null, 1, 1, 0, 0, new TreeSet<>(), Set.of());
+        return (ReplicatedLog) Proxy.newProxyInstance(
+                ReplicationAuthorizerTest.class.getClassLoader(),
+                new Class<?>[] {ReplicatedLog.class},
+                (proxy, method, arguments) -> status);
+    }
+
+    private ReplicationAuthorizer newAuthorizer(RaftRole role) {
+        ReplicationAuthorizer authorizer = new ReplicationAuthorizer();
+        authorizer.update(fakeLog(role), fabric.view());
+        return authorizer;
+    }
+
+    private static void assertAllowed(boolean expected, ReplicationAuthorizer authorizer, int manager) {
+        NodeId id = NodeId.of(manager);
+        assertEquals(expected, authorizer.test(new NodeIdentity(CLUSTER, NodeRole.MGMT, id)));
+        assertEquals(expected, authorizer.isAllowed(id.text()));
+        assertFalse(authorizer.test(new NodeIdentity(CLUSTER, NodeRole.PEER, id)));
+    }
+
+    /** Verifies that peers may not connect to a manager's Raft port. Their tunnels make the port reachable. */
+    @Test
+    void deniesPeerOverlayAddresses() throws Exception {
+        joinPeer(11, null);
+        joinPeer(12, Address.parse("10.0.200.7"));
+        ReplicationAuthorizer authorizer = newAuthorizer(RaftRole.LEADER);
+
+        assertTrue(authorizer.isAllowedSource(overlayAddress(2)));
+        assertFalse(authorizer.isAllowedSource(overlayAddress(11)));
+        assertFalse(authorizer.isAllowedSource(overlayAddress(12)));
+        assertTrue(
+                new ReplicationAuthorizer().isAllowedSource(overlayAddress(11)),
+                "all sources should be allowed before the state is loaded");
+        assertTrue(authorizer.isAllowedSource(InetAddress.getByName("192.0.2.1")));
+        assertTrue(
+                authorizer.isAllowedSource(InetAddress.getByName("10.0.200.8")),
+                "an unallocated pool address may be an underlay address and should be allowed");
+        submit(
+                new Actor(Actor.Kind.MANAGER, NodeId.of(2).text(), "192.0.2.1"),
+                new InternalCommand.UpdateNode(
+                        NodeId.of(2),
+                        new NodeEndpoints(List.of(Address.parse("10.0.200.7")), 51820, 51821),
+                        new ManagerEndpoints("m:7443", "m:7800")));
+        assertTrue(
+                newAuthorizer(RaftRole.LEADER).isAllowedSource(overlayAddress(12)),
+                "a manager's underlay address should be allowed");
+    }
+
+    private void joinPeer(int number, @Nullable Address address) {
+        TokenId token = TokenId.of(number);
+        submit(new InternalCommand.CreateToken(
+                token, NodeRole.PEER, null, Duration.ofHours(1), 1, Collections.emptySortedSet(), address, false));
+        NodeName name = new NodeName("p" + number);
+        NodePublicKeys keys = new NodePublicKeys(key(2 * number), key(2 * number + 1));
+        NodeEndpoints endpoints = new NodeEndpoints(List.of(Address.parse("192.0.2.9")), 51820, 51821);
+        submit(
+                new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.9"),
+                new InternalCommand.JoinNode(token, NodeId.of(number), NodeRole.PEER, name, keys, endpoints, null));
+    }
+
+    private InetAddress overlayAddress(int node) {
+        Node found = fabric.view().node(NodeId.of(node)).orElseThrow();
+        return found.addresses().get(0).toInetAddress();
+    }
+
+    @Test
+    void deniesRemovedManagerEvenRightAfterStartup() {
+        submit(new Command.RemoveNode(NodeId.of(3), "test"));
+        ReplicationAuthorizer follower = newAuthorizer(RaftRole.FOLLOWER);
+        assertAllowed(true, follower, 1);
+        assertAllowed(false, follower, 3);
+        assertAllowed(true, follower, 9); // the local state may be stale, so this manager may have joined since
+        assertAllowed(false, newAuthorizer(RaftRole.LEADER), 9);
+        assertTrue(
+                new ReplicationAuthorizer().isAllowed(NodeId.of(1).text()),
+                "any manager should be allowed before the state is loaded");
+        assertFalse(follower.isAllowed("invalid ID"));
+    }
+
+    @Test
+    void deniesQuarantinedManagerUntilReleased() {
+        submit(new Command.QuarantineNode(NodeId.of(2), "test"));
+        assertAllowed(false, newAuthorizer(RaftRole.FOLLOWER), 2);
+        submit(new Command.ReleaseNode(NodeId.of(2)));
+        assertAllowed(true, newAuthorizer(RaftRole.FOLLOWER), 2);
+    }
+}

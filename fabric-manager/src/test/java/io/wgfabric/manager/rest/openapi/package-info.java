@@ -1,5 +1,0 @@
-/** Generates the OpenAPI document from the route table and the Javadoc of the request and response types. */
-@NullMarked
-package io.wgfabric.manager.rest.openapi;
-
-import org.jspecify.annotations.NullMarked;

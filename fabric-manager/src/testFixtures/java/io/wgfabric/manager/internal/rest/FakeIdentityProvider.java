@@ -1,0 +1,201 @@
+package io.wgfabric.manager.internal.rest;
+
+import com.nimbusds.jose.JOSEException;
+import com.nimbusds.jose.JWSAlgorithm;
+import com.nimbusds.jose.JWSHeader;
+import com.nimbusds.jose.crypto.ECDSASigner;
+import com.nimbusds.jose.jwk.Curve;
+import com.nimbusds.jose.jwk.ECKey;
+import com.nimbusds.jose.jwk.JWKSet;
+import com.nimbusds.jose.jwk.gen.ECKeyGenerator;
+import com.nimbusds.jwt.JWTClaimsSet;
+import com.nimbusds.jwt.SignedJWT;
+import com.nimbusds.oauth2.sdk.util.URLUtils;
+import com.sun.net.httpserver.Headers;
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import io.wgfabric.api.security.IdentityProvider;
+import io.wgfabric.api.security.Operator.AccessLevel;
+import io.wgfabric.protocol.internal.codec.Json;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/** An OpenID Connect provider on loopback whose responses a test controls. */
+final class FakeIdentityProvider implements AutoCloseable {
+    static final String CLIENT = "fabric";
+
+    /** An authorization code to which the provider never responds. */
+    static final String STALLED_CODE = "stalled";
+
+    final AtomicInteger stalledRequests = new AtomicInteger();
+    final AtomicInteger keyRequests = new AtomicInteger();
+
+    /** The key that the provider publishes. */
+    volatile ECKey key = newKey();
+
+    volatile boolean stallKeys;
+
+    /** The ID token for every other grant, or empty for none. */
+    volatile String nextIdToken = "";
+
+    /** The discovery document. */
+    final Map<String, Object> metadata = new ConcurrentHashMap<>();
+
+    /** The latest request to each path. */
+    final Map<String, Request> requests = new ConcurrentHashMap<>();
+
+    /** The number of token responses. Only the refresh token of the last one is valid. */
+    final AtomicInteger issued = new AtomicInteger();
+
+    private final Map<String, Reply> replies = new ConcurrentHashMap<>();
+    private final HttpServer server;
+    private final InstantSource clock;
+
+    record Request(Headers headers, Map<String, List<String>> form) {}
+
+    private record Reply(int status, Object body) {}
+
+    FakeIdentityProvider(InstantSource clock) throws IOException {
+        this.clock = clock;
+        server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 100);
+        metadata.put("issuer", issuer());
+        metadata.put("jwks_uri", issuer() + "/keys");
+        metadata.put("subject_types_supported", List.of("public"));
+        for (String name : List.of("authorization", "token", "userinfo", "device_authorization")) {
+            metadata.put(name + "_endpoint", issuer() + "/" + name);
+        }
+        reply("/.well-known/openid-configuration", 200, metadata);
+        reply(
+                "/device_authorization",
+                200,
+                Map.of("device_code", "device-code", "user_code", "ABCD", "verification_uri", issuer(), "interval", 1));
+        server.createContext("/", this::handle);
+        server.start();
+    }
+
+    /** Replaces the response for a path. The body is sent as JSON unless it is a string. */
+    void reply(String path, int status, Object body) {
+        replies.put(path, new Reply(status, body));
+    }
+
+    private void handle(HttpExchange exchange) throws IOException {
+        String path = exchange.getRequestURI().getPath();
+        String form = new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8);
+        Request request = new Request(exchange.getRequestHeaders(), URLUtils.parseParameters(form));
+        requests.put(path, request);
+        if (path.equals("/keys")) {
+            keyRequests.incrementAndGet();
+        }
+        if (form.contains(STALLED_CODE) || (stallKeys && path.equals("/keys"))) {
+            exchange.sendResponseHeaders(200, 0);
+            stalledRequests.incrementAndGet();
+            trickle(exchange.getResponseBody());
+            return;
+        }
+        Reply reply = Objects.requireNonNullElseGet(replies.get(path), () -> defaultReply(path, request));
+        String body = reply.body() instanceof String text ? text : Json.mapper().writeValueAsString(reply.body());
+        try (exchange) {
+            exchange.sendResponseHeaders(reply.status(), 0);
+            exchange.getResponseBody().write(body.getBytes(StandardCharsets.UTF_8));
+        }
+    }
+
+    private Reply defaultReply(String path, Request request) {
+        return switch (path) {
+            case "/keys" -> new Reply(200, new JWKSet(key).toJSONObject());
+            case "/token" -> issueTokens(request.form().get("refresh_token"));
+            default -> new Reply(404, "");
+        };
+    }
+
+    private Reply issueTokens(@Nullable List<String> refreshToken) {
+        if (refreshToken != null && !refreshToken.contains("refresh-" + issued.get())) {
+            return new Reply(400, Map.of("error", "invalid_grant"));
+        }
+        Map<String, String> tokens = new HashMap<>(Map.of("access_token", "a", "token_type", "Bearer"));
+        tokens.put("refresh_token", "refresh-" + issued.incrementAndGet());
+        if (!nextIdToken.isEmpty()) {
+            tokens.put("id_token", nextIdToken);
+        }
+        return new Reply(200, tokens);
+    }
+
+    /** Keeps the client's read timeout from expiring until the connection is closed. */
+    private static void trickle(OutputStream out) {
+        try {
+            out.write(' ');
+            out.flush();
+            CompletableFuture.delayedExecutor(500, TimeUnit.MILLISECONDS).execute(() -> trickle(out));
+        } catch (IOException e) {
+            // The test has ended.
+        }
+    }
+
+    String issuer() {
+        return "http://127.0.0.1:" + server.getAddress().getPort();
+    }
+
+    IdentityProvider settings() {
+        return new IdentityProvider(
+                issuer(),
+                CLIENT,
+                List.of("openid"),
+                "groups",
+                Map.of("admins", AccessLevel.ADMIN, "operators", AccessLevel.OPERATOR),
+                Duration.ofMinutes(10));
+    }
+
+    /** Returns the claims of a valid ID token for an admin. */
+    JWTClaimsSet.Builder claims(String subject, String name) {
+        return new JWTClaimsSet.Builder()
+                .issuer(issuer())
+                .audience(CLIENT)
+                .subject(subject)
+                .claim("iat", Instant.now().getEpochSecond())
+                .claim("exp", clock.instant().plusSeconds(3600).getEpochSecond())
+                .claim("preferred_username", name)
+                .claim("groups", List.of("admins"));
+    }
+
+    String sign(JWTClaimsSet.Builder claims) throws JOSEException {
+        return sign(claims, key);
+    }
+
+    static String sign(JWTClaimsSet.Builder claims, ECKey signingKey) throws JOSEException {
+        SignedJWT token = new SignedJWT(
+                new JWSHeader.Builder(JWSAlgorithm.ES256)
+                        .keyID(signingKey.getKeyID())
+                        .build(),
+                claims.build());
+        token.sign(new ECDSASigner(signingKey));
+        return token.serialize();
+    }
+
+    static ECKey newKey() {
+        try {
+            return new ECKeyGenerator(Curve.P_256).keyIDFromThumbprint(true).generate();
+        } catch (JOSEException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    @Override
+    public void close() {
+        server.stop(0);
+    }
+}

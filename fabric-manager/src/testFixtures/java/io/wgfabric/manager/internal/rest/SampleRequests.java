@@ -1,0 +1,255 @@
+package io.wgfabric.manager.internal.rest;
+
+import io.wgfabric.api.Command;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.OperatorId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.DnsRecord;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.Operator;
+import io.wgfabric.api.security.Operator.AccessLevel;
+import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.api.security.SigningKeyVersions;
+import io.wgfabric.core.AgentlessDeviceService;
+import io.wgfabric.core.internal.state.InternalCommand;
+import io.wgfabric.manager.internal.server.TestCluster;
+import io.wgfabric.protocol.internal.crypto.Certificates;
+import io.wgfabric.protocol.internal.crypto.KeyPairs;
+import io.wgfabric.protocol.internal.wire.AgentlessDeviceMessages.AddDeviceRequest;
+import io.wgfabric.protocol.internal.wire.AgentlessDeviceMessages.SetGatewaysRequest;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.security.KeyPair;
+import java.util.Base64;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/** Builds a valid request for every route from the templates in {@code requests.txt}. */
+final class SampleRequests {
+    private static final Map<String, String> BODIES = readBodies();
+    private static final Random RANDOM = new Random();
+    private static final AtomicInteger NETWORKS = new AtomicInteger();
+    private static final AtomicInteger FLAGS = new AtomicInteger();
+    private static volatile List<Prefix> advertised = List.of(nextSubnet(), nextSubnet());
+    private static final AtomicInteger ADDRESSES = new AtomicInteger();
+
+    private SampleRequests() {}
+
+    /** Returns the lines of a test resource, excluding comments and blank lines. */
+    static List<String> resourceLines(String file) {
+        try (InputStream in = Objects.requireNonNull(SampleRequests.class.getResourceAsStream(file), file)) {
+            String text = new String(in.readAllBytes(), StandardCharsets.UTF_8);
+            return text.lines()
+                    .filter(line -> !line.isBlank() && !line.startsWith("#"))
+                    .toList();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static Map<String, String> readBodies() {
+        Map<String, String> bodies = new LinkedHashMap<>();
+        for (String line : resourceLines("requests.txt")) {
+            String[] parts = line.split(" +", 3);
+            bodies.put(parts[0] + " " + parts[1], parts[2]);
+        }
+        return bodies;
+    }
+
+    static boolean hasBody(String route) {
+        return BODIES.containsKey(route);
+    }
+
+    static @Nullable String body(String route, TestManager manager) {
+        return body(route, manager, KeyPairs.generateP256());
+    }
+
+    /** Returns a new valid request body for an API route, or null if the route takes none. */
+    static @Nullable String body(String route, TestManager manager, KeyPair callerKey) {
+        String template = BODIES.get(route);
+        if (template == null) {
+            return null;
+        }
+        boolean flag = FLAGS.getAndIncrement() % 2 == 0;
+        return template.replace("{request}", UUID.randomUUID().toString())
+                .replace("{key}", TestManager.newKey().toString())
+                .replace(
+                        "{device-token}", template.contains("{device-token}") ? newToken(NodeRole.DEVICE, manager) : "")
+                .replace("{gateway-key}", route.contains("/devices") ? gatewayKey(manager) : "")
+                .replace("{link}", template.contains("{link}") ? manager.newSignInCode() : "")
+                .replace("{device-code}", template.contains("{device-code}") ? manager.newDeviceCode() : "")
+                .replace("{key2}", TestManager.newKey().toString())
+                .replace("{port}", String.valueOf(1 + RANDOM.nextInt(60_000)))
+                .replace("{csr}", template.contains("{csr}") ? certificateRequest(callerKey) : "")
+                .replace("{flag}", String.valueOf(flag))
+                .replace("{network}", advertised.get(flag ? 0 : 1).toString())
+                .replace("{operator}", OperatorId.of(RANDOM.nextLong()).text())
+                .replace("{oldest}", String.valueOf(tokenSigningKeys(manager).oldest()))
+                .replace("{address}", nextAddress().toString())
+                .replace("{pool}", "10." + (1 + RANDOM.nextInt(254)) + "." + RANDOM.nextInt(256) + ".0/24")
+                .replace("{token}", template.contains("{token}") ? newToken(NodeRole.PEER, manager) : "");
+    }
+
+    private static String newToken(NodeRole role, TestManager manager) {
+        return manager.issueToken(role, 1).text();
+    }
+
+    /** Configures both the given node and the manager as gateways for agentless devices. */
+    private static void makeGateway(NodeId node, TestManager manager) {
+        List<String> gateways = List.of(node.text(), manager.context.self().text());
+        SetGatewaysRequest request = new SetGatewaysRequest(gateways, null, null, null);
+        AgentlessDeviceService devices = manager.context.devices();
+        devices.setGateways(Actor.system("test"), TestCluster.newRequestId(), request)
+                .toCompletableFuture()
+                .join();
+    }
+
+    private static NodeId newDevice(TestManager manager) {
+        var request = new AddDeviceRequest(new NodeName("d" + UUID.randomUUID()), null, null, null, null, null, null);
+        return manager.context
+                .devices()
+                .add(Actor.system("test"), TestCluster.newRequestId(), request, TestManager.newKey())
+                .toCompletableFuture()
+                .join()
+                .id();
+    }
+
+    private static String gatewayKey(TestManager manager) {
+        manager.context.devices().ensureGateways(false).toCompletableFuture().join();
+        var keys = manager.context.devices().keysFor(manager.context.self()).orElseThrow();
+        return Base64.getEncoder().encodeToString(keys.privateKey().toArray());
+    }
+
+    private static String certificateRequest(KeyPair callerKey) {
+        return Base64.getEncoder()
+                .encodeToString(Certificates.createCsr(callerKey).toArray());
+    }
+
+    private static Prefix nextSubnet() {
+        return Prefix.of(Prefix.parse("172.16.0.0/12").at(4L * (NETWORKS.getAndIncrement() % 200_000)), 30);
+    }
+
+    /** Returns a different address on each call, until the range wraps around. */
+    private static Address nextAddress() {
+        return Prefix.parse("10.0.0.0/16").at(30_000 + ADDRESSES.getAndIncrement() % 30_000);
+    }
+
+    /** Puts a node into the state that the given REST endpoint requires. */
+    static void prepare(String route, NodeId node, TestManager manager) {
+        if (manager.view().node(node).filter(Node::isActive).isEmpty()) {
+            return;
+        }
+        switch (route) {
+            case "POST /v1/nodes/{id}/release" -> manager.submit(new Command.QuarantineNode(node, "test"));
+            case "PUT /v1/nodes/{id}/routes" -> {
+                advertised = List.of(nextSubnet(), nextSubnet());
+                manager.submit(new InternalCommand.OfferRoutes(node, advertised));
+            }
+            case "PUT /v1/nodes/{id}/hub" ->
+                manager.submit(new InternalCommand.OfferRoutes(
+                        node, manager.view().cluster().orElseThrow().pools()));
+            case "GET /v1/nodes/{id}/gateway-keys" -> {
+                prepare("PUT /v1/nodes/{id}/hub", node, manager);
+                manager.submit(new Command.SetHub(node, true));
+                makeGateway(node, manager);
+            }
+            case "POST /v1/nodes/{id}/keys" -> manager.submit(new Command.RotateNodeKey(node));
+            default -> {
+                // Other routes need no preparation.
+            }
+        }
+    }
+
+    /** Returns a concrete path for a route. {@code {id}} becomes a node ID, or a token ID for token routes. */
+    static String path(String route, String node, TestManager manager) {
+        String path = route.substring(route.indexOf(' ') + 1);
+        if (path.contains("{operator}")) {
+            String name = UUID.randomUUID().toString();
+            Operator operator =
+                    new Operator(OperatorId.of(RANDOM.nextLong()), name, AccessLevel.VIEWER, Bytes.of(new byte[32]));
+            manager.submit(new Command.CreateOperator(operator));
+            return path.replace("{operator}", operator.id().text());
+        }
+        if (path.contains("{address}")) {
+            Address address = nextAddress();
+            manager.submit(new Command.ReserveAddress(address, new NodeName("n" + UUID.randomUUID())));
+            return path.replace("{address}", address.toString());
+        }
+        if (path.contains("{network}")) {
+            Prefix pool = Prefix.parse("192.168.255.0/24");
+            if (manager.view().pool(pool).isEmpty()) {
+                manager.submit(new Command.AddPool(pool));
+            }
+            return path.replace("{network}/{length}", pool.toString());
+        }
+        if (path.contains("{name}")) {
+            NodeName name = new NodeName("n" + UUID.randomUUID());
+            manager.submit(new Command.ChangeDns(null, List.of(new DnsRecord(name, "10.0.9.9")), List.of()));
+            return path.replace("{name}", name.text());
+        }
+        if (path.contains("{key}")) {
+            advanceKeyRotation(route.endsWith("/retire"), manager);
+            return path.replace("{key}", SigningKeyType.TOKEN.text());
+        }
+        if (path.equals("/v1/sign-in/device")) {
+            manager.newDeviceCode();
+        }
+        if (path.endsWith("/explain")) {
+            return path + "?from=10.9.9.9&to=internet&port=icmp";
+        }
+        if (path.endsWith("/approve")) {
+            return path.replace(
+                    "{id}", ApiAuthorizationFixture.newPendingNode(manager).text());
+        }
+        if (path.startsWith("/v1/devices/{id}")) {
+            return path.replace("{id}", newDevice(manager).text());
+        }
+        if (path.startsWith("/v1/tokens/{id}")) {
+            return path.replace(
+                    "{id}", manager.issueToken(NodeRole.PEER, 1).token().id().text());
+        }
+        return path.replace("{id}", node);
+    }
+
+    /**
+     * Advances the rotation of the token signing key. If {@code readyToRetire} is true, it stops just before the old
+     * key is retired. Otherwise it completes the rotation.
+     */
+    private static void advanceKeyRotation(boolean readyToRetire, TestManager manager) {
+        if (tokenSigningKeys(manager).isStable()) {
+            if (!readyToRetire) {
+                return;
+            }
+            var unused = manager.context
+                    .signing()
+                    .rotate(Actor.system("test"), TestCluster.newRequestId(), SigningKeyType.TOKEN)
+                    .toCompletableFuture()
+                    .join();
+        }
+        if (tokenSigningKeys(manager).used() < tokenSigningKeys(manager).newest()) {
+            manager.submit(new InternalCommand.UseSigningKey(
+                    SigningKeyType.TOKEN, tokenSigningKeys(manager).newest()));
+        }
+        if (!readyToRetire) {
+            manager.submit(new Command.RetireSigningKey(
+                    SigningKeyType.TOKEN, tokenSigningKeys(manager).oldest()));
+        }
+    }
+
+    private static SigningKeyVersions tokenSigningKeys(TestManager manager) {
+        return manager.view().signingKeyGenerations(SigningKeyType.TOKEN);
+    }
+}

@@ -1,0 +1,357 @@
+package io.wgfabric.manager.internal.rest;
+
+import static io.wgfabric.manager.internal.rest.TestResponse.assertStatus;
+
+import io.wgfabric.api.Command;
+import io.wgfabric.api.CommandOutcome;
+import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.api.node.ManagerEndpoints;
+import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.Operator;
+import io.wgfabric.api.security.Operator.AccessLevel;
+import io.wgfabric.core.AgentlessDeviceService;
+import io.wgfabric.core.NodeJoinService;
+import io.wgfabric.core.TokenIssuer;
+import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
+import io.wgfabric.core.internal.manager.ClusterKeyring;
+import io.wgfabric.core.internal.manager.NetmapPublisher;
+import io.wgfabric.core.internal.manager.PresharedKeyIssuer;
+import io.wgfabric.core.internal.manager.RejectedRequestAuditor;
+import io.wgfabric.core.internal.manager.SealingKeyRotation;
+import io.wgfabric.core.internal.manager.SigningKeyRotation;
+import io.wgfabric.core.internal.presence.NodePresenceTracker;
+import io.wgfabric.core.internal.presence.OutdatedNetmapDetector;
+import io.wgfabric.core.internal.replica.FabricStateReplica;
+import io.wgfabric.core.internal.state.InternalCommand;
+import io.wgfabric.manager.internal.relay.RelayKeyIssuer;
+import io.wgfabric.manager.internal.rest.auth.AuthFilter;
+import io.wgfabric.manager.internal.rest.auth.PermissiveClientTrustManager;
+import io.wgfabric.manager.internal.server.ManagerHttpServer;
+import io.wgfabric.manager.internal.server.TestCluster;
+import io.wgfabric.manager.internal.server.TestHttpServerFactory;
+import io.wgfabric.manager.internal.storage.ServerSettings;
+import io.wgfabric.protocol.internal.FeatureLevels;
+import io.wgfabric.protocol.internal.codec.Json;
+import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
+import io.wgfabric.protocol.internal.crypto.Certificates;
+import io.wgfabric.protocol.internal.crypto.ClusterTrustManager;
+import io.wgfabric.protocol.internal.crypto.KeyPairs;
+import io.wgfabric.protocol.internal.crypto.NodeIdentity;
+import io.wgfabric.protocol.internal.crypto.OperatorCredential;
+import io.wgfabric.protocol.internal.crypto.ReloadableKeyManager;
+import io.wgfabric.protocol.internal.crypto.SecretCipher;
+import io.wgfabric.protocol.internal.crypto.TlsContexts;
+import io.wgfabric.protocol.internal.crypto.TrustBundle;
+import io.wgfabric.protocol.internal.netmap.NetmapVerifier;
+import io.wgfabric.protocol.internal.ratelimit.RateLimiter;
+import io.wgfabric.protocol.internal.wire.JoinRequest;
+import io.wgfabric.protocol.internal.wire.JoinResponse;
+import java.io.IOException;
+import java.security.KeyPair;
+import java.security.SecureRandom;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
+
+/** A single test manager with a real REST API on loopback and an in-memory log. */
+final class TestManager implements AutoCloseable {
+    private static final int UNLIMITED = 1_000_000;
+    private static final SecureRandom RANDOM = new SecureRandom();
+
+    final AdjustableClock clock = new AdjustableClock();
+    private final Instant startedAt = clock.instant();
+    final FaultInjectingLog log = new FaultInjectingLog(new InMemoryReplicatedLog());
+    final RestApiDependencies context;
+    final RestService service;
+    final SSLContext managerTls;
+    final OperatorCredential operator = OperatorCredential.generate();
+    private final ServerSettings settings = TestCluster.settings("m1");
+    private final AutoCloseable server;
+    private @Nullable FakeIdentityProvider provider;
+
+    record JoinedNode(NodeId id, String name, KeyPair keyPair, SSLContext tls, JoinResponse joinResponse) {}
+
+    private TestManager(AccessLevel access, Duration stallTimeout, int burst) {
+        this(access, stallTimeout, burst, TestHttpServerFactory.DEFAULT);
+    }
+
+    private TestManager(AccessLevel access, Duration stallTimeout, int burst, ManagerHttpServer frontend) {
+        ClusterId cluster = ClusterId.of(RANDOM.nextLong());
+        NodeId self = NodeId.of(RANDOM.nextLong());
+        byte[] sealingKey = SecretCipher.generateKey();
+        SecretCipher sealer = new SecretCipher(sealingKey);
+        FabricStateReplica fabric = FabricStateReplica.open(log, clock);
+        Operator first = new Operator(operator.id(), "first", access, operator.hash());
+        List<Prefix> pools = List.of(Prefix.parse("10.0.0.0/16"));
+        submit(fabric, ClusterKeyring.bootstrap(cluster, pools, sealer, first, clock.instant()));
+        ManagerEndpoints services = new ManagerEndpoints("127.0.0.1:1", "127.0.0.1:2", FeatureLevels.LATEST, null);
+        NodeName name = new NodeName("m1");
+        submit(fabric, new InternalCommand.JoinNode(null, self, NodeRole.MGMT, name, newKeys(), endpoints(), services));
+        ClusterKeyring keyring =
+                ClusterKeyring.tracking(fabric::view, view -> sealer, CertificateAuthority.NODE_CERT_LIFETIME);
+        NetmapPublisher netmaps = new NetmapPublisher(keyring::signer);
+        RejectedRequestAuditor rejections = new RejectedRequestAuditor();
+        NodePresenceTracker presence = new NodePresenceTracker(clock);
+        context = new RestApiDependencies(
+                fabric,
+                keyring,
+                new NodeJoinService(
+                        fabric, keyring, netmaps, rejections, view -> Bytes.of(sealingKey), clock, presence::isOffline),
+                new TokenIssuer(fabric, keyring),
+                new SealingKeyRotation(fabric, view -> Bytes.of(sealingKey)),
+                new SigningKeyRotation(fabric, keyring, view -> Bytes.of(sealingKey), clock),
+                new PresharedKeyIssuer(fabric, view -> Bytes.of(sealingKey)),
+                new RelayKeyIssuer(() -> Bytes.of(sealingKey)),
+                new AgentlessDeviceService(fabric, keyring, rejections, presence, view -> Bytes.of(sealingKey)),
+                netmaps,
+                rejections,
+                presence,
+                new ObservedPeerEndpoints(),
+                new OutdatedNetmapDetector(),
+                self,
+                clock);
+        KeyPair keyPair = KeyPairs.generateP256();
+        X509Certificate ca = keyring.ca().certificate();
+        X509Certificate certificate = keyring.ca()
+                .issueNode(keyPair.getPublic(), new NodeIdentity(cluster, NodeRole.MGMT, self), clock.instant());
+        managerTls = TlsContexts.context(keyPair.getPrivate(), certificate, ca, trust());
+        service = new RestService(
+                context,
+                stallTimeout,
+                new RateLimiter(() -> 0, burst, AuthFilter.ANONYMOUS_PER_SECOND),
+                RestService.MAX_STREAMS);
+        server = frontend.serve(
+                service,
+                new ReloadableKeyManager(keyPair.getPrivate(), certificate, TrustBundle.of(ca)),
+                new PermissiveClientTrustManager(ca),
+                settings);
+    }
+
+    static TestManager start() {
+        return new TestManager(AccessLevel.ADMIN, NetmapUpdateSender.STALL_TIMEOUT, UNLIMITED);
+    }
+
+    static TestManager start(AccessLevel access) {
+        return new TestManager(access, NetmapUpdateSender.STALL_TIMEOUT, UNLIMITED);
+    }
+
+    static TestManager start(Duration stallTimeout) {
+        return new TestManager(AccessLevel.ADMIN, stallTimeout, UNLIMITED);
+    }
+
+    /** Starts a manager with a limit on unauthenticated requests. The limit never resets. */
+    static TestManager start(int burst) {
+        return new TestManager(AccessLevel.ADMIN, NetmapUpdateSender.STALL_TIMEOUT, burst);
+    }
+
+    static TestManager start(ManagerHttpServer frontend) {
+        return new TestManager(AccessLevel.ADMIN, NetmapUpdateSender.STALL_TIMEOUT, UNLIMITED, frontend);
+    }
+
+    ClusterTrustManager trust() {
+        return trust(clock);
+    }
+
+    /**
+     * Returns a TLS trust manager that checks certificate validity at a fixed time. That is the time at which this
+     * {@code TestManager} started.
+     */
+    ClusterTrustManager trustIgnoringExpiry() {
+        return trust(InstantSource.fixed(startedAt));
+    }
+
+    private ClusterTrustManager trust(InstantSource time) {
+        ClusterKeyring keyring = context.keyring();
+        return new ClusterTrustManager(
+                keyring.ca().certificate(), keyring.cluster(), identity -> identity.role() == NodeRole.MGMT, time);
+    }
+
+    NetmapVerifier netmapVerifier() {
+        return new NetmapVerifier(context.keyring().cluster(), context.keyring()::trustBundle, clock);
+    }
+
+    FabricStateView view() {
+        return context.fabric().view();
+    }
+
+    int port() {
+        return settings.port();
+    }
+
+    TestRestClient anonymousClient() {
+        return new TestRestClient(port(), TlsContexts.context(trust()), null);
+    }
+
+    TestRestClient operatorClient() {
+        return bearerClient(operator.reveal());
+    }
+
+    TestRestClient bearerClient(String credential) {
+        return new TestRestClient(port(), TlsContexts.context(trust()), credential);
+    }
+
+    /** Returns the number of requests that failed with an internal error, according to the metrics. */
+    String internalErrorCount() throws IOException, InterruptedException {
+        String internal = operatorClient()
+                .send("GET", "/metrics")
+                .body()
+                .lines()
+                .filter(line -> line.contains("reason=\"internal\""))
+                .findFirst()
+                .orElseThrow();
+        return internal.substring(internal.lastIndexOf(' ') + 1);
+    }
+
+    /** Creates a web UI sign-in link with the test's API credential, and returns the link's code. */
+    String newSignInCode() {
+        try {
+            TestResponse response = operatorClient().send("POST", "/v1/sign-in/links");
+            return response.json().path("link").asString().replaceFirst(".*#code=", "");
+        } catch (IOException | InterruptedException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    /** Configures an identity provider, starts a CLI sign-in that stays pending, and returns its device code. */
+    String newDeviceCode() {
+        try {
+            if (provider == null) {
+                provider = new FakeIdentityProvider(clock);
+                provider.reply("/token", 400, Map.of("error", "authorization_pending"));
+            }
+            submit(new Command.SetIdentityProvider(provider.settings()));
+            return operatorClient()
+                    .send("POST", "/v1/sign-in/device")
+                    .json()
+                    .path("deviceCode")
+                    .asString();
+        } catch (IOException | InterruptedException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    TestRestClient managerClient() {
+        return new TestRestClient(port(), managerTls, null);
+    }
+
+    TestRestClient clientFor(JoinedNode node) {
+        return new TestRestClient(port(), node.tls(), null);
+    }
+
+    CommandOutcome submit(Command command) {
+        return submit(context.fabric(), command);
+    }
+
+    private static CommandOutcome submit(FabricStateReplica fabric, Command command) {
+        return fabric.submit(Actor.system("test"), TestCluster.newRequestId(), command)
+                .toCompletableFuture()
+                .join()
+                .orThrow();
+    }
+
+    TokenIssuer.IssuedToken issueToken(NodeRole role, int uses) {
+        return issueToken(CreateTokenRequest.of(role, Duration.ofHours(1), uses));
+    }
+
+    TokenIssuer.IssuedToken issueToken(CreateTokenRequest request) {
+        return context.tokens()
+                .issue(Actor.system("test"), TestCluster.newRequestId(), request)
+                .toCompletableFuture()
+                .join();
+    }
+
+    static NodePublicKeys newKeys() {
+        return new NodePublicKeys(newKey(), newKey());
+    }
+
+    static PublicKey newKey() {
+        byte[] bytes = new byte[PublicKey.BYTES];
+        RANDOM.nextBytes(bytes);
+        return PublicKey.of(bytes);
+    }
+
+    static NodeEndpoints endpoints() {
+        return new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821);
+    }
+
+    static JoinRequest joinRequest(String token, NodeRole role, @Nullable String name, KeyPair tls) {
+        return new JoinRequest(
+                TestCluster.newRequestId(),
+                token,
+                role,
+                name == null ? null : new NodeName(name),
+                newKeys(),
+                endpoints(),
+                role == NodeRole.MGMT
+                        ? new ManagerEndpoints("127.0.0.1:7443", "127.0.0.1:7800", FeatureLevels.LATEST, null)
+                        : null,
+                Certificates.createCsr(tls));
+    }
+
+    JoinedNode join(String name) throws IOException, InterruptedException {
+        return join(name, NodeRole.PEER);
+    }
+
+    JoinedNode join(@Nullable String name, NodeRole role) throws IOException, InterruptedException {
+        return join(name, role, issueToken(role, 1).text());
+    }
+
+    JoinedNode joinPending(String name) throws IOException, InterruptedException {
+        TestResponse token = operatorClient().send("POST", "/v1/tokens", Map.of("role", "peer", "needsApproval", true));
+        assertStatus(201, token);
+        return join(name, NodeRole.PEER, token.json().path("token").asString());
+    }
+
+    JoinedNode join(@Nullable String name, NodeRole role, String token) throws IOException, InterruptedException {
+        KeyPair keyPair = KeyPairs.generateP256();
+        TestResponse response = anonymousClient().send("POST", "/v1/join", joinRequest(token, role, name, keyPair));
+        if (response.status() != 200) {
+            throw new IOException(response.body());
+        }
+        JoinResponse joinResponse = Json.mapper().readValue(response.body(), JoinResponse.class);
+        SSLContext tls = TlsContexts.context(
+                keyPair.getPrivate(),
+                Certificates.decode(joinResponse.certificate()),
+                Certificates.decode(joinResponse.authorities().get(0).certificate()),
+                trust());
+        return new JoinedNode(
+                joinResponse.node().id(), joinResponse.node().name().text(), keyPair, tls, joinResponse);
+    }
+
+    SSLContext tlsWithTrust(JoinedNode node, ClusterTrustManager trust) {
+        return TlsContexts.context(
+                node.keyPair().getPrivate(),
+                Certificates.decode(node.joinResponse().certificate()),
+                Certificates.decode(node.joinResponse().authorities().get(0).certificate()),
+                trust);
+    }
+
+    @Override
+    public void close() {
+        if (provider != null) {
+            provider.close();
+        }
+        try {
+            server.close();
+        } catch (Exception e) {
+            throw new IllegalStateException("cannot stop the HTTP server", e);
+        }
+        context.fabric().close();
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.wgfabric.manager.internal.rest;
+
+import org.jspecify.annotations.NullMarked;

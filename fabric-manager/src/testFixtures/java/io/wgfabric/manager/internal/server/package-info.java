@@ -1,0 +1,4 @@
+@NullMarked
+package io.wgfabric.manager.internal.server;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package io.wgfabric.manager.rest;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package io.wgfabric.manager.server;
-
-import org.jspecify.annotations.NullMarked;

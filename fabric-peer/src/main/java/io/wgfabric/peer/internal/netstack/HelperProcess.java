@@ -1,0 +1,160 @@
+package io.wgfabric.peer.internal.netstack;
+
+import io.wgfabric.protocol.internal.storage.AtomicFiles;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One run of the helper. Its socket is in a directory that only this user can enter. The helper exits when its standard
+ * input closes, and therefore with the JVM. Thread-safe.
+ */
+final class HelperProcess {
+    /** How long the helper may take to respond before it counts as hung. */
+    static final Duration TIMEOUT = Duration.ofSeconds(20);
+
+    private static final Logger LOGGER = System.getLogger(HelperProcess.class.getName());
+    private static final String READY_LINE = "fabric-netstack protocol 1";
+    private static final String DIRECTORY_PREFIX = "netstack-";
+
+    /** Leaves room for the socket's own name in the 104 bytes that macOS allows for its path. */
+    private static final int MAX_PARENT_BYTES = 64;
+
+    private final Path directory;
+    private final Process process;
+    private final ChannelPoller poller;
+    private final CountDownLatch hasOutput = new CountDownLatch(1);
+    private final CompletableFuture<@Nullable Void> exited = new CompletableFuture<>();
+    private volatile @Nullable String firstLine;
+
+    private HelperProcess(Path directory, @Nullable Path executable) throws IOException {
+        this.directory = directory;
+        poller = new ChannelPoller();
+        try {
+            process = launch(executable, directory);
+        } catch (IOException e) {
+            cleanUp();
+            throw e;
+        }
+    }
+
+    /** Starts a helper and waits until it is ready. The caller must hold the lock on the data directory. */
+    static HelperProcess start(Path dataDirectory, @Nullable Path executable) throws IOException {
+        var helper = new HelperProcess(createDirectory(dataDirectory.toAbsolutePath()), executable);
+        Thread thread = new Thread(helper::monitor, "fabric-netstack-monitor");
+        thread.setDaemon(true);
+        thread.start();
+        try {
+            Deadline.after(TIMEOUT).await(helper.hasOutput::await);
+            if (!READY_LINE.equals(helper.firstLine)) {
+                throw new IOException(
+                        helper.firstLine == null
+                                ? "it exited without output"
+                                : "it printed '" + helper.firstLine + "'");
+            }
+            return helper;
+        } catch (IOException e) {
+            helper.kill();
+            throw startFailure(e);
+        }
+    }
+
+    private static IOException startFailure(IOException cause) {
+        return new IOException(
+                "the network helper failed to start (" + cause.getMessage()
+                        + "); check that it belongs to this version and platform",
+                cause);
+    }
+
+    private static Path createDirectory(Path dataDirectory) throws IOException {
+        try (var stale = Files.newDirectoryStream(dataDirectory, DIRECTORY_PREFIX + "[0-9]*")) {
+            stale.forEach(HelperProcess::delete);
+        }
+        Path directory = dataDirectory.toString().getBytes(StandardCharsets.UTF_8).length > MAX_PARENT_BYTES
+                ? Files.createTempDirectory(DIRECTORY_PREFIX)
+                : Files.createTempDirectory(dataDirectory, DIRECTORY_PREFIX);
+        AtomicFiles.restrictAclToOwner(directory);
+        return directory;
+    }
+
+    /** Synchronized, because a file cannot be executed while a concurrently forked child has it open for writing. */
+    private static synchronized Process launch(@Nullable Path executable, Path directory) throws IOException {
+        var builder = new ProcessBuilder(
+                        HelperExecutable.locate(executable, directory).toString(), directory.toString())
+                .redirectErrorStream(true);
+        // The application's environment contains secrets, such as the join token.
+        builder.environment()
+                .keySet()
+                .removeIf(name -> !name.matches("(?i)PATH|SystemRoot|GOGC|GOMEMLIMIT|GOMAXPROCS"));
+        try {
+            return builder.start();
+        } catch (IOException e) {
+            throw startFailure(e);
+        }
+    }
+
+    private void monitor() {
+        try (BufferedReader output = process.inputReader(StandardCharsets.UTF_8)) {
+            firstLine = output.readLine();
+            hasOutput.countDown();
+            output.lines().forEach(line -> LOGGER.log(Level.WARNING, "Network helper: {0}", line));
+            process.waitFor();
+        } catch (IOException | UncheckedIOException | InterruptedException e) {
+            process.destroyForcibly();
+        } finally {
+            cleanUp();
+            exited.complete(null);
+        }
+    }
+
+    private void cleanUp() {
+        poller.close();
+        delete(directory);
+    }
+
+    private static void delete(Path directory) {
+        try {
+            for (String name : List.of("socket", HelperExecutable.NAME, HelperExecutable.NAME + ".exe")) {
+                Files.deleteIfExists(directory.resolve(name));
+            }
+            Files.deleteIfExists(directory);
+        } catch (IOException e) {
+            LOGGER.log(Level.WARNING, "Cannot delete {0}: {1}", directory, e.toString());
+        }
+    }
+
+    HelperChannel connect() throws IOException {
+        return poller.connect(directory.resolve("socket"));
+    }
+
+    void closeChannels() {
+        poller.closeChannels();
+    }
+
+    boolean isAlive() {
+        return process.isAlive();
+    }
+
+    /** Runs a listener once the process has exited and its files are deleted. */
+    void onExit(Runnable listener) {
+        var unused = exited.thenRun(listener);
+    }
+
+    /** Ends the process, and waits until its ports and files are released. */
+    void kill() {
+        process.toHandle().destroyForcibly();
+        exited.completeOnTimeout(null, TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                .join();
+    }
+}

@@ -1,0 +1,307 @@
+package io.wgfabric.peer.internal.netstack;
+
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
+import io.wgfabric.protocol.internal.udp.EndpointCodec;
+import java.io.Closeable;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.ConnectException;
+import java.net.InetSocketAddress;
+import java.net.NoRouteToHostException;
+import java.net.SocketException;
+import java.net.SocketTimeoutException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The userspace network stack. Its configuration outlives the helper process, which can be replaced. A helper that fails
+ * to apply a configuration is killed, so that it never enforces an outdated policy. Thread-safe.
+ */
+public final class Netstack implements Closeable {
+    private static final Logger LOGGER = System.getLogger(Netstack.class.getName());
+    private static final Duration MIN_START_INTERVAL = Duration.ofSeconds(1);
+
+    /**
+     * The counters of the current helper process.
+     *
+     * @param received IP packets
+     * @param sent IP packets
+     * @param sockets the open TCP connections and UDP sockets
+     * @param denied the packets that the access policy has dropped
+     */
+    public record Statistics(long received, long sent, int sockets, long denied, List<DeniedFlow> recentlyDenied) {}
+
+    /** @param protocol {@code tcp}, {@code udp} or {@code icmp} */
+    public record DeniedFlow(String protocol, Address from, int port) {}
+
+    /** An established TCP connection. */
+    public record Connection(HelperChannel channel, InetSocketAddress local, InetSocketAddress remote, Instant opened) {
+        /** Reads the response to a request to connect or accept. */
+        public static Connection receive(HelperChannel channel, Deadline deadline) throws IOException {
+            ByteBuffer result = channel.receiveResult(deadline);
+            return new Connection(
+                    channel,
+                    EndpointCodec.decode(result),
+                    EndpointCodec.decode(result),
+                    Instant.EPOCH.plusNanos(result.getLong()));
+        }
+    }
+
+    /** @param sequence orders configurations, because the helper may still execute an interrupted request */
+    private record Request(
+            String op,
+            int slot,
+            int port,
+            @Nullable Endpoint remote,
+            @Nullable NetstackConfig config,
+            long sequence) {
+        Request(String op) {
+            this(op, 0, null);
+        }
+
+        Request(String op, int port, @Nullable Endpoint remote) {
+            this(op, 0, port, remote, null, 0);
+        }
+    }
+
+    private final Path dataDirectory;
+    private final @Nullable Path executable;
+    private volatile HelperProcess helper;
+    private volatile NetstackConfig config = NetstackConfig.EMPTY;
+    private volatile Runnable exitListener = () -> {};
+    private volatile @Nullable String closeReason;
+    private long sequence;
+    private Deadline nextStart = Deadline.after(Duration.ZERO);
+
+    /**
+     * Starts the helper.
+     *
+     * @param executable null for the default
+     */
+    public Netstack(Path dataDirectory, @Nullable Path executable) throws IOException {
+        this.dataDirectory = dataDirectory;
+        this.executable = executable;
+        helper = startHelper();
+    }
+
+    private HelperProcess startHelper() throws IOException {
+        nextStart = Deadline.after(MIN_START_INTERVAL);
+        HelperProcess started = HelperProcess.start(dataDirectory, executable);
+        started.onExit(() -> exitListener.run());
+        return started;
+    }
+
+    /** Sets the listener that runs, on any thread, when the helper has exited. */
+    public void onExit(Runnable listener) {
+        exitListener = listener;
+    }
+
+    /** Replaces a helper that has exited, and returns whether it did. The new one has no interfaces. */
+    public synchronized boolean restartIfExited() throws IOException {
+        if (helper.isAlive()) {
+            return false;
+        }
+        requireOpen();
+        config = config.withoutLinks();
+        if (!nextStart.hasPassed()) {
+            throw new IOException("the network helper has exited right after its start; retrying");
+        }
+        LOGGER.log(Level.WARNING, "The network helper has exited and its connections are lost; restarting it");
+        helper = startHelper();
+        sendConfig();
+        return true;
+    }
+
+    public NetstackConfig config() {
+        return config;
+    }
+
+    /** Changes the configuration. On return, the helper has applied it or is not running. */
+    public synchronized void update(UnaryOperator<NetstackConfig> change) {
+        NetstackConfig previous = config;
+        config = change.apply(previous);
+        if (!config.equals(previous) && helper.isAlive() && closeReason == null) {
+            sendConfig();
+        }
+    }
+
+    private void sendConfig() {
+        try {
+            var unused = call(new Request("configure", 0, 0, null, config, ++sequence));
+        } catch (IOException e) {
+            LOGGER.log(Level.WARNING, "Cannot configure the network helper: {0}", e.getMessage());
+            helper.kill();
+        }
+    }
+
+    /** Executes a UAPI request on a WireGuard interface, and zeroes it. The caller must zero the response. */
+    public byte[] uapi(int slot, byte[] request) throws IOException {
+        try {
+            return call(new Request("uapi", slot, 0, null, null, 0), ByteBuffer.wrap(request));
+        } finally {
+            Arrays.fill(request, (byte) 0);
+        }
+    }
+
+    public Statistics statistics() throws IOException {
+        return JsonRecordCodec.read(call(new Request("statistics")), Statistics.class);
+    }
+
+    /**
+     * Returns the local endpoints of this JVM's TCP connections that its own server has accepted. It lists all of the JVM's
+     * sockets, and may miss one while others are opened or closed.
+     */
+    public Set<InetSocketAddress> ownClientsOf(InetSocketAddress server) throws IOException {
+        Set<InetSocketAddress> clients = new HashSet<>();
+        ByteBuffer result = ByteBuffer.wrap(call(new Request("clients", 0, Endpoint.of(server))));
+        while (result.hasRemaining()) {
+            clients.add(EndpointCodec.decode(result));
+        }
+        return clients;
+    }
+
+    /**
+     * Opens a TCP connection.
+     *
+     * @param onStart receives the channel, which another thread may close to cancel the attempt
+     * @throws ConnectException if the connection is refused
+     */
+    public Connection connect(Endpoint remote, Deadline deadline, Consumer<HelperChannel> onStart) throws IOException {
+        requireRouteTo(remote.address());
+        HelperChannel channel = open(helper, new Request("connect", 0, remote));
+        onStart.accept(channel);
+        try {
+            return Connection.receive(channel, deadline);
+        } catch (SocketTimeoutException e) {
+            throw new SocketTimeoutException("Connection to " + remote
+                    + " timed out; check that the node is online and the access policy allows it");
+        } catch (HelperChannel.RequestFailedException e) {
+            String message = "Cannot connect to " + remote + ": " + e.getMessage();
+            throw message.endsWith("refused") ? new ConnectException(message) : new SocketException(message);
+        }
+    }
+
+    /** Resets a TCP connection, even if its channel is full. */
+    public void reset(int localPort, InetSocketAddress remote) {
+        try {
+            var unused = call(new Request("reset", localPort, Endpoint.of(remote)));
+        } catch (IOException e) {
+            LOGGER.log(Level.DEBUG, "Cannot reset a connection: {0}", e.getMessage());
+        }
+    }
+
+    /** Asks for the next {@link Connection} to a port in {@link NetstackConfig#listeners}. */
+    public HelperChannel accept(int port) throws IOException {
+        requireOpen();
+        return open(helper, new Request("accept", port, null));
+    }
+
+    /** Binds a UDP port. Each frame on the channel is an {@linkplain EndpointCodec endpoint} and a datagram. */
+    public HelperChannel bindUdp(int port) throws IOException {
+        requireOpen();
+        HelperChannel channel = open(helper, new Request("udp", port, null));
+        var unused = channel.receiveResult(Deadline.after(HelperProcess.TIMEOUT));
+        return channel;
+    }
+
+    public void requireRouteTo(Address address) throws SocketException {
+        requireOpen();
+        NetstackConfig current = config;
+        if (current.routes().isEmpty()) {
+            throw new NoRouteToHostException(
+                    "The tunnel is down: this peer is quarantined, pending approval or restarting its network helper");
+        }
+        if (!current.hasRouteTo(address)) {
+            throw new NoRouteToHostException("No route to " + address
+                    + ": it is neither an overlay address nor in a subnet route that this peer may use");
+        }
+    }
+
+    /** Runs an idempotent request. An interrupt of an application's thread must not pass for a failure of the helper. */
+    private byte[] call(Request request, ByteBuffer... arguments) throws IOException {
+        HelperProcess current = helper;
+        Deadline deadline = Deadline.after(HelperProcess.TIMEOUT);
+        boolean interrupted = false;
+        try {
+            while (true) {
+                interrupted |= Thread.interrupted();
+                try (HelperChannel channel = open(current, request)) {
+                    for (ByteBuffer argument : arguments) {
+                        channel.send(argument.duplicate(), deadline);
+                    }
+                    return channel.receiveResult(deadline).array();
+                } catch (IOException e) {
+                    if (deadline.hasPassed()) {
+                        current.kill();
+                        throw new IOException("the network helper did not respond, and was stopped", e);
+                    }
+                    if (!Thread.currentThread().isInterrupted()) {
+                        throw e;
+                    }
+                }
+            }
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    private static HelperChannel open(HelperProcess process, Request request) throws IOException {
+        HelperChannel channel = null;
+        try {
+            channel = process.connect();
+            channel.send(ByteBuffer.wrap(JsonRecordCodec.write(request)), Deadline.after(HelperProcess.TIMEOUT));
+            return channel;
+        } catch (IOException e) {
+            if (channel != null) {
+                channel.close();
+            }
+            throw new SocketException("The network helper is unavailable: " + e.getMessage());
+        }
+    }
+
+    public Optional<String> closeReason() {
+        return Optional.ofNullable(closeReason);
+    }
+
+    public void requireOpen() throws SocketException {
+        if (closeReason != null) {
+            throw new SocketException(closeReason);
+        }
+    }
+
+    /** Closes all sockets for good, and gives their unsent data up to 2 s. Later socket calls fail with the reason. */
+    public synchronized void closeSockets(String reason) {
+        if (closeReason != null) {
+            return;
+        }
+        update(current -> current.withListeners(List.of()));
+        closeReason = reason;
+        helper.closeChannels();
+        try {
+            var unused = call(new Request("drain"));
+        } catch (IOException e) {
+            LOGGER.log(Level.DEBUG, "Cannot wait for unsent data: {0}", e.getMessage());
+        }
+    }
+
+    @Override
+    public synchronized void close() {
+        closeSockets("The peer is closed");
+        helper.kill();
+    }
+}

@@ -1,0 +1,196 @@
+package io.wgfabric.peer.internal.node;
+
+import io.wgfabric.agent.internal.HostSettingsStore;
+import io.wgfabric.agent.internal.firewall.DropReason;
+import io.wgfabric.agent.internal.firewall.DropStatistics;
+import io.wgfabric.agent.internal.firewall.PacketFilterStatus;
+import io.wgfabric.agent.internal.host.HostNetwork;
+import io.wgfabric.agent.internal.host.PortSharing;
+import io.wgfabric.agent.internal.paths.PingProber;
+import io.wgfabric.agent.internal.wireguard.RouteConfig;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.net.PortRange;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.peer.internal.netstack.Deadline;
+import io.wgfabric.peer.internal.netstack.Netstack;
+import io.wgfabric.peer.internal.netstack.NetstackConfig;
+import io.wgfabric.peer.internal.netstack.NetstackConfig.Rule;
+import io.wgfabric.protocol.internal.access.ClusterServices;
+import io.wgfabric.protocol.internal.access.FilterRule;
+import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Applies the agent's host configuration to the userspace stack. It changes nothing on the real host. */
+final class NetstackHost implements HostNetwork {
+    private static final PortRange ICMP = PortRange.parse("icmp");
+    private static final List<PortRange> ALL_PORTS = List.of(PortRange.parse("tcp"), PortRange.parse("udp"), ICMP);
+
+    /** The cluster services without DNS. There is no DNS server, so its port could belong to the application. */
+    private static final List<PortRange> PINGS = List.of(ICMP, PortRange.parse("tcp/" + ClusterServices.ECHO_PORT));
+
+    private static final List<Prefix> ANYWHERE = List.of(Prefix.parse("0.0.0.0/0"), Prefix.parse("::/0"));
+
+    private final Netstack netstack;
+    private final HostSettingsStore settings;
+    private final AddressOwners owners = new AddressOwners();
+    private volatile RouteConfig.ExitDns exitDns = RouteConfig.ExitDns.NONE;
+    private volatile @Nullable Netmap applied;
+    private @Nullable Netmap filtered;
+
+    NetstackHost(Netstack netstack, HostSettingsStore settings) {
+        this.netstack = netstack;
+        this.settings = settings;
+    }
+
+    /** Returns the inbound connections that a node accepts. */
+    static List<Rule> rules(Netmap netmap, Member self) {
+        Optional<List<FilterRule>> policy = netmap.filterRulesFor(self);
+        if (policy.isEmpty()) {
+            return List.of(Rule.of(ANYWHERE, ALL_PORTS));
+        }
+        List<Prefix> own = self.addresses().stream().map(Address::toPrefix).toList();
+        ClusterServices services = netmap.clusterServices();
+        boolean isTenant = !Collections.disjoint(services.tenantPeers(), own);
+        return Stream.concat(
+                        Stream.of(
+                                Rule.of(own, ALL_PORTS),
+                                Rule.of(isTenant ? services.infrastructure() : netmap.pools(), PINGS)),
+                        policy.get().stream()
+                                .filter(rule -> rule.to() == null)
+                                .map(rule -> Rule.of(rule.from(), Objects.requireNonNullElse(rule.ports(), ALL_PORTS))))
+                .toList();
+    }
+
+    @Override
+    public PacketFilterStatus applyPacketFilter(Netmap netmap, Member self) throws IOException {
+        if (!netmap.equals(filtered)) {
+            netstack.update(config -> config.withRules(rules(netmap, self)));
+            owners.beforeApply(netmap, Instant.now());
+            filtered = netmap;
+        }
+        return new PacketFilterStatus("", false, List.of(), declinedRoutes());
+    }
+
+    private List<Prefix> declinedRoutes() {
+        try {
+            return settings.declinedRoutes();
+        } catch (IOException e) {
+            // The agent logs this when it builds the routes. Removed peers must still take effect.
+            return List.of();
+        }
+    }
+
+    @Override
+    public Map<DropReason, Long> droppedPackets() {
+        try {
+            return Map.of(DropReason.POLICY, netstack.statistics().denied());
+        } catch (IOException e) {
+            return Map.of();
+        }
+    }
+
+    /** Returns the TCP and UDP connections that the access policy has recently denied. Thread-safe. */
+    List<DropStatistics.DeniedConnection> recentlyDenied() throws IOException {
+        return netstack.statistics().recentlyDenied().stream()
+                .filter(flow -> flow.port() != 0)
+                .flatMap(flow -> netstack.config().addresses().stream()
+                        .filter(own -> own.isV4() == flow.from().isV4())
+                        .limit(1)
+                        .map(own -> new DropStatistics.DeniedConnection(
+                                flow.from(), own, PortRange.parse(flow.protocol() + "/" + flow.port()))))
+                .sorted(Comparator.comparing(DropStatistics.DeniedConnection::from)
+                        .thenComparing(Object::toString))
+                .toList();
+    }
+
+    @Override
+    public PortSharing portSharing() {
+        return PortSharing.FORWARDED;
+    }
+
+    @Override
+    public String sharePorts(Map<Integer, Integer> ports) {
+        netstack.update(config -> config.withSharedPorts(new TreeMap<>(ports)
+                .entrySet().stream()
+                        .map(entry -> new NetstackConfig.SharedPort(entry.getKey(), entry.getValue()))
+                        .toList()));
+        return "";
+    }
+
+    /** Connects to the echo port, like an agent that cannot use ICMP. A refusal is an answer. */
+    @Override
+    public boolean ping(Address address) {
+        try {
+            netstack.connect(
+                            new Endpoint(address, ClusterServices.ECHO_PORT),
+                            Deadline.after(PingProber.TIMEOUT),
+                            channel -> {})
+                    .channel()
+                    .close();
+            return true;
+        } catch (IOException e) {
+            return e instanceof ConnectException;
+        }
+    }
+
+    /** The stack has no other interface to which packets could leak, so only DNS queries need care. */
+    @Override
+    public void applyLeakGuard(RouteConfig routeConfig) {
+        exitDns = routeConfig.exitDns();
+    }
+
+    /** Thread-safe. */
+    RouteConfig.ExitDns exitDns() {
+        return exitDns;
+    }
+
+    @Override
+    public void reconcile(Netmap netmap, Member self, boolean hostInterfaces) {
+        updateNames(netmap);
+    }
+
+    @Override
+    public void updateNames(Netmap netmap) {
+        owners.afterApply(Instant.now());
+        applied = netmap;
+    }
+
+    AddressOwners owners() {
+        return owners;
+    }
+
+    /** Returns the netmap whose nodes WireGuard already knows. Thread-safe. */
+    Optional<Netmap> names() {
+        return Optional.ofNullable(applied);
+    }
+
+    @Override
+    public void clear() {
+        netstack.closeSockets("This node was removed from the cluster");
+        netstack.close();
+    }
+
+    // No other program changes this stack, so there is nothing to monitor.
+
+    @Override
+    public void onChange(Runnable listener) {}
+
+    @Override
+    public void observe() {}
+
+    @Override
+    public void release() {}
+}

@@ -1,0 +1,248 @@
+package io.wgfabric.peer.internal.node;
+
+import io.netty.util.NetUtil;
+import io.wgfabric.agent.internal.Agent;
+import io.wgfabric.agent.internal.ClusterLeaveClient;
+import io.wgfabric.agent.internal.JoinClient;
+import io.wgfabric.agent.internal.LocalNodeStore;
+import io.wgfabric.agent.internal.dns.InProcessResolver;
+import io.wgfabric.agent.internal.host.TunnelView;
+import io.wgfabric.agent.internal.wireguard.ObservedInterfaceState;
+import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.peer.internal.netstack.Netstack;
+import io.wgfabric.peer.internal.netstack.NetstackConfig;
+import io.wgfabric.peer.internal.socket.OverlaySockets;
+import io.wgfabric.protocol.internal.client.ControlPlaneException;
+import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import io.wgfabric.protocol.internal.storage.AtomicFiles;
+import io.wgfabric.protocol.internal.storage.DirectoryLock;
+import io.wgfabric.protocol.internal.storage.IdentityStore;
+import io.wgfabric.protocol.internal.system.WireGuardPorts;
+import io.wgfabric.protocol.internal.wire.CallerResponse;
+import io.wgfabric.protocol.internal.wire.JoinResponse;
+import java.io.Closeable;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A peer that runs the agent on a userspace network stack. It backs both the library and {@code fabric peer join
+ * --userspace}. Open it, join if it has not joined, then start it; from then on it is thread-safe.
+ */
+public final class UserspaceNode implements Closeable {
+    private static final Logger LOGGER = System.getLogger(UserspaceNode.class.getName());
+    private static final int LOCK_RETRIES = 10;
+    private static final Duration LOCK_RETRY_DELAY = Duration.ofMillis(50);
+
+    private static final String INTERFACE_NAME = "userspace";
+
+    /** The tunnel of a node that is not running. */
+    public static final TunnelView STOPPED_TUNNEL = new TunnelView(
+            INTERFACE_NAME,
+            NetstackBackend.DESCRIPTION,
+            () -> new ObservedWireGuardState(ObservedInterfaceState.absent(), ObservedInterfaceState.absent()),
+            address -> false,
+            List.of());
+
+    private final LocalNodeStore store;
+    private final DirectoryLock lock;
+    private final Netstack netstack;
+    private final PortReservations reservations;
+    private final WireGuardPorts ports;
+    private final NetstackBackend backend;
+    private final NetstackHost host;
+    private final OverlaySockets sockets;
+    private final InProcessResolver resolver = new InProcessResolver(this::openDnsSocket);
+    private final CallerCache callerCache =
+            new CallerCache(address -> agent().fetchCaller(address), InstantSource.system());
+    private final CallerResolver callers;
+    private volatile @Nullable Agent agent;
+    private boolean leavesOnClose;
+    private boolean closed;
+
+    private UserspaceNode(
+            LocalNodeStore store,
+            DirectoryLock lock,
+            PortReservations reservations,
+            WireGuardPorts ports,
+            Netstack netstack) {
+        this.store = store;
+        this.lock = lock;
+        this.reservations = reservations;
+        this.ports = ports;
+        this.netstack = netstack;
+        backend = new NetstackBackend(netstack, reservations);
+        host = new NetstackHost(netstack, store.hostSettings());
+        callers = new CallerResolver(host.owners(), callerCache);
+        sockets = new OverlaySockets(netstack, this::resolve);
+    }
+
+    /**
+     * Locks the data directory, reserves the UDP ports and starts the helper. A failure thus never costs a token.
+     *
+     * @param helper the helper's executable, or null for the default
+     * @param required the WireGuard ports, or null for the node's previous ports or any free ones
+     */
+    public static UserspaceNode open(LocalNodeStore store, @Nullable Path helper, @Nullable WireGuardPorts required)
+            throws IOException {
+        IdentityStore.Identity identity = store.hasJoined() ? store.identity() : null;
+        if (identity != null && !identity.runsInUserspace()) {
+            throw new IOException("data directory " + store.directory()
+                    + " belongs to a node that is not a userspace peer; choose another directory");
+        }
+        AtomicFiles.createDirectory(store.directory());
+        DirectoryLock lock = acquireLock(store.directory())
+                .orElseThrow(() -> new IOException("data directory " + store.directory()
+                        + " is in use; stop the other node, or choose another directory"));
+        var reservations = new PortReservations();
+        try {
+            var ports = new WireGuardPorts(
+                    reservations.choose(
+                            required == null ? null : required.main(), identity == null ? 0 : identity.mainPort()),
+                    reservations.choose(
+                            required == null ? null : required.spare(), identity == null ? 0 : identity.sparePort()));
+            return new UserspaceNode(store, lock, reservations, ports, new Netstack(store.directory(), helper));
+        } catch (IOException | RuntimeException e) {
+            reservations.close();
+            lock.close();
+            throw e;
+        }
+    }
+
+    /** Retries briefly, because 'fabric peer status' takes the lock to test whether the node runs. */
+    private static Optional<DirectoryLock> acquireLock(Path directory) throws IOException {
+        Optional<DirectoryLock> lock = DirectoryLock.tryAcquire(directory);
+        for (int retry = 0; lock.isEmpty() && retry < LOCK_RETRIES; retry++) {
+            LockSupport.parkNanos(LOCK_RETRY_DELAY.toNanos());
+            lock = DirectoryLock.tryAcquire(directory);
+        }
+        return lock;
+    }
+
+    /**
+     * Joins the cluster; see {@link JoinClient#join}.
+     *
+     * @param onWait if not null, waits indefinitely for a manager and receives progress messages
+     */
+    public JoinResponse join(
+            String token,
+            NodeName name,
+            @Nullable String advertise,
+            List<String> managers,
+            @Nullable Consumer<String> onWait)
+            throws IOException {
+        var options = new JoinClient.JoinOptions(
+                token, NodeRole.PEER, name, null, ports.main(), ports.spare(), advertise, null, managers);
+        JoinResponse response = JoinClient.join(store, options, List.of(), onWait);
+        new UserspaceSettings(response.node().ephemeral(), false).save(store);
+        return response;
+    }
+
+    /** Makes {@link #close} deregister the node and erase its files. */
+    public synchronized void leaveOnClose() {
+        leavesOnClose = true;
+    }
+
+    /** Starts the agent. The tunnel is up on return unless {@link Agent#trafficProblem} says otherwise. */
+    public void start(List<String> preferredManagers) throws IOException {
+        IdentityStore.Identity identity = store.identity();
+        if (identity.mainPort() != ports.main() || identity.sparePort() != ports.spare()) {
+            store.identityStore().saveIdentity(identity.withPorts(ports.main(), ports.spare()));
+        }
+        agent = Agent.start(store, preferredManagers, backend, host);
+    }
+
+    public Agent agent() {
+        return Objects.requireNonNull(agent, "the node is not started");
+    }
+
+    public TunnelView tunnel() throws IOException {
+        return new TunnelView(
+                INTERFACE_NAME, backend.description(), backend::observe, host::ping, host.recentlyDenied());
+    }
+
+    public Netstack netstack() {
+        return netstack;
+    }
+
+    public OverlaySockets sockets() {
+        return sockets;
+    }
+
+    /** Returns this node's netmap entry. Empty until it is approved. */
+    public Optional<Member> self() {
+        return agent().netmap()
+                .flatMap(netmap -> netmap.member(agent().identity().node()));
+    }
+
+    /** Returns the node that has had an overlay address since the given time. */
+    public Optional<CallerResponse.CallingNode> caller(InetAddress source, Instant since) {
+        return agent().netmap()
+                .filter(netmap -> netstack.closeReason().isEmpty())
+                .flatMap(netmap -> callers.resolve(netmap, Address.of(source), since));
+    }
+
+    /** Resolves a host name or an IP address literal to at least one address. */
+    public List<InetAddress> resolve(String name) throws UnknownHostException {
+        byte[] literal = NetUtil.createByteArrayFromIpAddressString(name);
+        if (literal != null) {
+            return List.of(InetAddress.getByAddress(literal));
+        }
+        Netmap netmap = host.names()
+                .orElseThrow(() -> new UnknownHostException(name + ": this node has not received its configuration"));
+        return resolver.resolve(name, netmap, self().orElseThrow().addresses(), host.exitDns());
+    }
+
+    /** An upstream server may be on the host's network, but a query for the overlay must never go there. */
+    private DatagramSocket openDnsSocket(Address server) throws IOException {
+        NetstackConfig config = netstack.config();
+        return config.routes().isEmpty() || config.hasRouteTo(server)
+                ? sockets.newDatagramSocket(0)
+                : new DatagramSocket();
+    }
+
+    /** Closes all sockets, and stops the agent and the helper. Idempotent. */
+    @Override
+    public synchronized void close() throws IOException {
+        if (closed) {
+            return;
+        }
+        closed = true;
+        try (lock;
+                reservations) {
+            // Relayed connections need the agent to deliver their last data.
+            netstack.closeSockets("The peer is closed");
+            callerCache.close();
+            Optional.ofNullable(agent).ifPresent(Agent::close);
+            netstack.close();
+            if (leavesOnClose && store.hasJoined()) {
+                ClusterLeaveClient.leave(store);
+            }
+            if (agent != null && !store.hasJoined()) {
+                // Only the lock has kept the directory of the former member from being deleted.
+                Files.deleteIfExists(store.directory().resolve(DirectoryLock.FILE_NAME));
+                store.erase();
+            }
+        } catch (ControlPlaneException e) {
+            LOGGER.log(Level.WARNING, "Failed to deregister this ephemeral node: {0}", e.getMessage());
+        }
+    }
+}

@@ -1,0 +1,198 @@
+package io.wgfabric.peer.internal.proxy;
+
+import io.netty.util.NetUtil;
+import io.wgfabric.peer.internal.netstack.Deadline;
+import java.io.Closeable;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.SocketException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * A set of proxies and port forwards that share one connection limit. Each {@code bind} method returns the bound address.
+ * Clients wait until {@link #start} is called. Thread-safe.
+ */
+public final class ProxyServer implements Closeable {
+    private static final Logger LOGGER = System.getLogger(ProxyServer.class.getName());
+    private static final Duration ACCEPT_RETRY_DELAY = Duration.ofMillis(100);
+    private static final Duration WARNING_INTERVAL = Duration.ofMinutes(1);
+
+    private final int maxSessions;
+    private final List<Closeable> listeners = new ArrayList<>();
+    private final List<SocketTask> loops = new ArrayList<>();
+    private final Set<ProxySession> sessions = ConcurrentHashMap.newKeySet();
+    private final AtomicInteger udpForwards = new AtomicInteger();
+    private Deadline nextWarning = Deadline.after(Duration.ZERO);
+    private boolean closed;
+
+    public ProxyServer() {
+        this(ProxyLimits.MAX_SESSIONS);
+    }
+
+    ProxyServer(int maxSessions) {
+        this.maxSessions = maxSessions;
+    }
+
+    public InetSocketAddress bindSocks(InetSocketAddress local, SocketProvider overlay) throws IOException {
+        return bind(SocketProvider.HOST, local, new SocksHandler(overlay));
+    }
+
+    public InetSocketAddress bindHttp(InetSocketAddress local, SocketProvider overlay) throws IOException {
+        return bind(SocketProvider.HOST, local, HttpProxyHandler.forAnyClient(overlay));
+    }
+
+    /** Binds an HTTP proxy on a loopback port that serves only this process. */
+    synchronized InetSocketAddress bindPrivateHttp(SocketProvider overlay, OwnClientAcceptor.ClientLister lister)
+            throws IOException {
+        ServerSocket listener = listen(SocketProvider.HOST, new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+        var acceptor = new OwnClientAcceptor(listener, lister);
+        var handler = HttpProxyHandler.forThisProcess(overlay);
+        return addLoop(listener, () -> acceptor.acceptBatch(socket -> serve(socket, handler)));
+    }
+
+    /** @param target resolved anew for each connection */
+    public InetSocketAddress bindTcpForward(
+            SocketProvider from, InetSocketAddress local, SocketProvider to, InetSocketAddress target)
+            throws IOException {
+        return bind(from, local, session -> {
+            Connection server;
+            try {
+                server = session.connect(to, target);
+            } catch (IOException e) {
+                // The client sees only a reset.
+                warn("Cannot forward a connection to " + NetUtil.toSocketAddressString(target), e);
+                throw e;
+            }
+            session.relay(server);
+        });
+    }
+
+    /** @param target resolved anew for each sender */
+    public synchronized InetSocketAddress bindUdpForward(
+            SocketProvider from, InetSocketAddress local, SocketProvider to, InetSocketAddress target)
+            throws IOException {
+        requireOpen();
+        DatagramSocket listener = from.newDatagramSocket(local);
+        udpForwards.incrementAndGet();
+        var forwarder = new UdpForwarder(
+                listener, to, target, () -> Math.max(1, ProxyLimits.MAX_UDP_FLOWS / udpForwards.get()));
+        listeners.add(forwarder);
+        loops.add(() -> repeatUntilClosed(forwarder::run));
+        return new InetSocketAddress(local.getAddress(), listener.getLocalPort());
+    }
+
+    private synchronized InetSocketAddress bind(
+            SocketProvider network, InetSocketAddress local, ProxySession.Handler handler) throws IOException {
+        ServerSocket listener = listen(network, local);
+        return addLoop(listener, () -> serve(listener.accept(), handler));
+    }
+
+    private ServerSocket listen(SocketProvider network, InetSocketAddress local) throws IOException {
+        requireOpen();
+        ServerSocket listener = network.newServerSocket();
+        listeners.add(listener);
+        listener.bind(local, ProxyLimits.BACKLOG);
+        return listener;
+    }
+
+    private InetSocketAddress addLoop(ServerSocket listener, SocketTask accept) {
+        loops.add(() -> repeatUntilClosed(accept));
+        return (InetSocketAddress) listener.getLocalSocketAddress();
+    }
+
+    /** Starts to serve the ports that have been bound since the last call. */
+    public synchronized void start() throws IOException {
+        requireOpen();
+        while (!loops.isEmpty()) {
+            SocketTask.start(loops.remove(0));
+        }
+    }
+
+    /** Outlasts temporary failures, such as a lack of file descriptors. */
+    private void repeatUntilClosed(SocketTask accept) {
+        while (!isClosed()) {
+            try {
+                accept.run();
+            } catch (IOException e) {
+                if (!isClosed()) {
+                    LockSupport.parkNanos(ACCEPT_RETRY_DELAY.toNanos());
+                    warn("Cannot accept a proxy connection", e);
+                }
+            }
+        }
+    }
+
+    private synchronized void serve(Socket socket, ProxySession.Handler handler) {
+        try {
+            requireOpen();
+            // Remote clients must not lock out the local ones.
+            int limit = socket.getInetAddress().isLoopbackAddress() ? maxSessions : maxSessions - maxSessions / 8;
+            if (sessions.size() >= limit) {
+                throw new IOException("the limit of " + limit + " connections, which depends on -Xmx, is reached");
+            }
+            var session = new ProxySession(socket);
+            SocketTask.start(() -> {
+                try (session) {
+                    handler.serve(session);
+                    session.finish();
+                } finally {
+                    remove(session);
+                }
+            });
+            sessions.add(session);
+        } catch (IOException e) {
+            warn("Refused a proxy connection", e);
+            reset(socket);
+        }
+    }
+
+    private synchronized void remove(ProxySession session) {
+        sessions.remove(session);
+    }
+
+    int sessionCount() {
+        return sessions.size();
+    }
+
+    static void reset(Socket socket) {
+        SocketTask.runQuietly(() -> socket.setSoLinger(true, 0));
+        SocketTask.runQuietly(socket::close);
+    }
+
+    private synchronized void warn(String message, IOException cause) {
+        if (!closed && nextWarning.hasPassed()) {
+            nextWarning = Deadline.after(WARNING_INTERVAL);
+            LOGGER.log(Level.WARNING, "{0}: {1}", message, cause.getMessage());
+        }
+    }
+
+    private synchronized boolean isClosed() {
+        return closed;
+    }
+
+    void requireOpen() throws SocketException {
+        if (isClosed()) {
+            throw new SocketException("The peer is closed");
+        }
+    }
+
+    /** Releases all ports, and resets all connections. Idempotent. */
+    @Override
+    public synchronized void close() {
+        closed = true;
+        listeners.forEach(listener -> SocketTask.runQuietly(listener::close));
+        sessions.forEach(ProxySession::close);
+    }
+}

@@ -1,0 +1,20 @@
+package io.wgfabric.peer.internal.socket;
+
+import io.wgfabric.peer.internal.netstack.Netstack;
+import java.net.SocketOption;
+
+/**
+ * A read-only option of the sockets that one peer has accepted. A TLS socket hides the socket below it, but forwards
+ * options. Addresses prove nothing, because the host's network can use the same ones.
+ */
+record InboundConnectionOption(OverlaySockets owner) implements SocketOption<Netstack.Connection> {
+    @Override
+    public String name() {
+        return "INBOUND_CONNECTION";
+    }
+
+    @Override
+    public Class<Netstack.Connection> type() {
+        return Netstack.Connection.class;
+    }
+}

@@ -1,0 +1,127 @@
+package io.wgfabric.peer.internal.socket;
+
+import io.wgfabric.api.net.Address;
+import io.wgfabric.peer.internal.netstack.Netstack;
+import io.wgfabric.protocol.internal.access.ClusterServices;
+import java.io.IOException;
+import java.net.BindException;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.SocketException;
+import java.net.UnknownHostException;
+import java.util.List;
+import java.util.Optional;
+
+/** Creates the sockets of one userspace peer. They reach only the overlay, and never the host's network. Thread-safe. */
+public final class OverlaySockets {
+    static final InetAddress WILDCARD = new InetSocketAddress(0).getAddress();
+
+    public interface Resolver {
+        /** Returns at least one address for a host name or an address literal. */
+        List<InetAddress> resolve(String host) throws UnknownHostException;
+    }
+
+    private final Netstack netstack;
+    private final Resolver resolver;
+    private final PortTable tcpPorts = new PortTable();
+    private final PortTable udpPorts = new PortTable();
+
+    public OverlaySockets(Netstack netstack, Resolver resolver) {
+        this.netstack = netstack;
+        this.resolver = resolver;
+    }
+
+    /** Returns an unconnected socket, which also accepts an unresolved address. */
+    public Socket newSocket() throws IOException {
+        return new Socket(new TcpSocketImpl(this)) {};
+    }
+
+    /** Returns an unbound server socket. */
+    public ServerSocket newServerSocket() {
+        return new ServerSocket(new TcpSocketImpl(this)) {
+            @Override
+            public Socket accept() throws IOException {
+                if (!isBound()) {
+                    throw new SocketException("Socket is not bound yet");
+                }
+                Socket socket = newSocket();
+                implAccept(socket);
+                return socket;
+            }
+        };
+    }
+
+    /** Returns a UDP socket that is bound to a port, or to any free one if that is 0. */
+    public DatagramSocket newDatagramSocket(int port) throws IOException {
+        DatagramSocket socket = new OverlayDatagramSocket();
+        socket.bind(new InetSocketAddress(port));
+        return socket;
+    }
+
+    public boolean owns(DatagramSocket socket) {
+        return socket instanceof OverlayDatagramSocket overlay && overlay.owner() == this;
+    }
+
+    /** Returns the connection under a socket, if this peer has accepted it and it is open. */
+    public Optional<Netstack.Connection> inboundConnection(Socket socket) {
+        try {
+            return Optional.ofNullable(socket.getOption(new InboundConnectionOption(this)));
+        } catch (IOException | UnsupportedOperationException e) {
+            return Optional.empty();
+        }
+    }
+
+    Netstack netstack() {
+        return netstack;
+    }
+
+    /**
+     * Returns the addresses to try. A library may already have looked up the name in the host's DNS, where it can mean
+     * another machine, so its address is kept only if the cluster agrees.
+     */
+    List<InetAddress> resolve(InetSocketAddress destination) throws IOException {
+        netstack.requireOpen();
+        List<InetAddress> addresses = resolver.resolve(destination.getHostString());
+        return !destination.isUnresolved() && addresses.contains(destination.getAddress())
+                ? List.of(destination.getAddress())
+                : addresses;
+    }
+
+    void requireBindable(InetAddress address) throws SocketException {
+        netstack.requireOpen();
+        if (!address.isAnyLocalAddress() && !netstack.config().addresses().contains(Address.of(address))) {
+            throw new BindException(address.getHostAddress() + " is not an overlay address of this peer");
+        }
+    }
+
+    int listen(int port) throws BindException {
+        if (port == ClusterServices.ECHO_PORT) {
+            throw new BindException(
+                    "TCP port " + port + " is reserved for pings, which the access policy always allows");
+        }
+        int bound = tcpPorts.bind(port);
+        netstack.update(config -> config.withListeners(tcpPorts.ports()));
+        return bound;
+    }
+
+    void stopListening(int port) {
+        // One step, or a new listener on the port could inherit the helper's pending connections.
+        netstack.update(config -> {
+            tcpPorts.release(port);
+            return config.withListeners(tcpPorts.ports());
+        });
+    }
+
+    private final class OverlayDatagramSocket extends DatagramSocket {
+        OverlayDatagramSocket() {
+            super(new UdpSocketImpl(netstack, udpPorts));
+        }
+
+        OverlaySockets owner() {
+            return OverlaySockets.this;
+        }
+    }
+}

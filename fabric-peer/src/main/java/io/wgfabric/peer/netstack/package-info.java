@@ -1,5 +1,0 @@
-/** Runs and controls the helper process that contains WireGuard and the TCP/IP stack. Internal. */
-@NullMarked
-package io.wgfabric.peer.netstack;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Runs the agent on the helper's network stack. Internal. */
-@NullMarked
-package io.wgfabric.peer.node;
-
-import org.jspecify.annotations.NullMarked;

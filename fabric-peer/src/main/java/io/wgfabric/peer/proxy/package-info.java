@@ -1,5 +1,0 @@
-/** Proxies and port forwards between the host's network and a userspace peer. Internal. */
-@NullMarked
-package io.wgfabric.peer.proxy;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Implements the sockets of {@code java.net} on the helper's network stack. Internal. */
-@NullMarked
-package io.wgfabric.peer.socket;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,118 @@
+package io.wgfabric.protocol.internal.access;
+
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.policy.AccessRule;
+import io.wgfabric.api.policy.PolicySelector;
+import io.wgfabric.api.policy.PolicySelector.Kind;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
+
+/** Compiles an access policy into per-node packet filters for a fixed set of nodes. Not thread-safe. */
+public final class PacketFilterCompiler {
+    private final List<AccessRule> rules;
+    private final Collection<TrafficSourceOrDestination> nodes;
+    private final List<Prefix> pools;
+
+    private final Map<Integer, List<Prefix>> sourcesByRuleIndex = new HashMap<>();
+    private final Map<PolicySelector, List<TrafficSourceOrDestination>> nodesBySelector = new HashMap<>();
+
+    /** Creates a compiler for ACL rules whose groups are already expanded. The pools must cover all nodes. */
+    public PacketFilterCompiler(
+            List<AccessRule> rules, Collection<TrafficSourceOrDestination> nodes, List<Prefix> pools) {
+        this.rules = List.copyOf(rules);
+        this.nodes = nodes;
+        this.pools = List.copyOf(pools);
+        // Each tenant has its own tag, so a search of all nodes per tag would take quadratic time.
+        for (TrafficSourceOrDestination node : nodes) {
+            for (String tag : node.tags()) {
+                nodesBySelector
+                        .computeIfAbsent(new PolicySelector(Kind.TAG, tag), key -> new ArrayList<>())
+                        .add(node);
+            }
+        }
+    }
+
+    /**
+     * Returns the firewall allow rules for traffic to a node and its subnets. The subnet routes of an exit node include
+     * a /0.
+     */
+    public List<FilterRule> compile(TrafficSourceOrDestination node, List<Prefix> subnetRoutes) {
+        List<FilterRule> filter = new ArrayList<>();
+        for (int i = 0; i < rules.size(); i++) {
+            AccessRule rule = rules.get(i);
+            boolean targetsNode = node.matches(rule.to());
+            List<Prefix> networks = subnetRoutes.isEmpty() ? List.of() : matchingSubnets(rule.to(), subnetRoutes);
+            if ((targetsNode || !networks.isEmpty()) && !sources(i).isEmpty()) {
+                if (targetsNode) {
+                    filter.add(new FilterRule(sources(i), null, rule.ports()));
+                }
+                if (!networks.isEmpty()) {
+                    filter.add(new FilterRule(sources(i), networks, rule.ports()));
+                }
+            }
+        }
+        return filter;
+    }
+
+    /** Returns the firewall allow rules for traffic that a hub or gateway forwards to any node or these subnets. */
+    public List<FilterRule> compileForHub(List<Prefix> subnetRoutes) {
+        List<FilterRule> filter = new ArrayList<>();
+        for (int i = 0; i < rules.size(); i++) {
+            AccessRule rule = rules.get(i);
+            List<Prefix> targets = new ArrayList<>(matchingSubnets(rule.to(), subnetRoutes));
+            targets.addAll(addressesOf(rule.to()));
+            if (!targets.isEmpty() && !sources(i).isEmpty()) {
+                filter.add(new FilterRule(sources(i), targets, rule.ports()));
+            }
+        }
+        return filter;
+    }
+
+    private static List<Prefix> matchingSubnets(List<PolicySelector> to, List<Prefix> subnetRoutes) {
+        TreeSet<Prefix> matches = new TreeSet<>();
+        for (PolicySelector selector : to) {
+            for (Prefix network : subnetRoutes) {
+                if (selector.kind() == Kind.INTERNET && network.length() == 0) {
+                    matches.add(network);
+                } else if (selector.kind() == Kind.NETWORK && selector.prefix().overlaps(network)) {
+                    Prefix selected = selector.prefix();
+                    matches.add(network.contains(selected) ? selected : network);
+                }
+            }
+        }
+        return List.copyOf(matches);
+    }
+
+    private List<Prefix> sources(int ruleIndex) {
+        return sourcesByRuleIndex.computeIfAbsent(
+                ruleIndex, i -> resolveSources(rules.get(i).from()));
+    }
+
+    private List<Prefix> addressesOf(List<PolicySelector> selectors) {
+        return selectors.contains(PolicySelector.ANY)
+                ? pools
+                : selectors.stream()
+                        .flatMap(selector -> nodesMatching(selector).stream())
+                        .flatMap(node -> node.prefixes().stream())
+                        .distinct()
+                        .toList();
+    }
+
+    private List<TrafficSourceOrDestination> nodesMatching(PolicySelector selector) {
+        return nodesBySelector.computeIfAbsent(
+                selector,
+                key -> nodes.stream().filter(node -> node.matches(key)).toList());
+    }
+
+    private List<Prefix> resolveSources(List<PolicySelector> from) {
+        TreeSet<Prefix> prefixes = new TreeSet<>(addressesOf(from));
+        from.stream()
+                .filter(selector -> selector.kind() == Kind.NETWORK)
+                .forEach(selector -> prefixes.add(selector.prefix()));
+        return List.copyOf(prefixes);
+    }
+}

@@ -1,0 +1,83 @@
+package io.wgfabric.protocol.internal.access;
+
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.policy.PolicySelector;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A traffic source or destination in an access policy check. It is a node, a routed subnet or the internet.
+ *
+ * @param name the node name; null for a subnet
+ * @param role the node role; null for a subnet
+ * @param prefixes the addresses of the node or subnet
+ */
+public record TrafficSourceOrDestination(
+        @Nullable NodeName name, @Nullable NodeRole role, Set<String> tags, List<Prefix> prefixes) {
+    /**
+     * The IP ranges that are not part of the public internet. They are not reachable through an exit node: "this
+     * network", loopback, private, link-local and multicast ranges (RFC 6890), and all of IPv6 except global unicast
+     * (RFC 4291 section 2.4).
+     */
+    public static final List<Prefix> NON_INTERNET_PREFIXES = List.of(
+            Prefix.parse("0.0.0.0/8"),
+            Prefix.parse("10.0.0.0/8"),
+            Prefix.parse("100.64.0.0/10"),
+            Prefix.parse("127.0.0.0/8"),
+            Prefix.parse("169.254.0.0/16"),
+            Prefix.parse("172.16.0.0/12"),
+            Prefix.parse("192.168.0.0/16"),
+            Prefix.parse("224.0.0.0/3"),
+            Prefix.parse("::/3"),
+            Prefix.parse("4000::/2"),
+            Prefix.parse("8000::/1"));
+
+    public TrafficSourceOrDestination {
+        tags = Set.copyOf(tags);
+        prefixes = List.copyOf(prefixes);
+    }
+
+    public static TrafficSourceOrDestination of(Node node) {
+        return of(node.name(), node.role(), node.tags(), node.addresses());
+    }
+
+    public static TrafficSourceOrDestination of(
+            NodeName name, NodeRole role, Set<String> tags, List<Address> addresses) {
+        return new TrafficSourceOrDestination(
+                name, role, tags, addresses.stream().map(Address::toPrefix).toList());
+    }
+
+    public static TrafficSourceOrDestination of(Prefix network) {
+        return new TrafficSourceOrDestination(null, null, Set.of(), List.of(network));
+    }
+
+    /**
+     * Returns whether an ACL selector matches this source or destination. A group selector never matches, so expand
+     * groups first.
+     */
+    public boolean matches(PolicySelector selector) {
+        return switch (selector.kind()) {
+            case ANY -> role != null;
+            case TAG -> tags.contains(selector.value());
+            case ROLE -> role != null && selector.matchesRole(role);
+            case NODE -> name != null && name.text().equals(selector.value());
+            case NETWORK ->
+                prefixes.stream().anyMatch(prefix -> selector.prefix().contains(prefix));
+            case INTERNET -> role == null && prefixes.stream().allMatch(TrafficSourceOrDestination::isInternet);
+            case GROUP -> false;
+        };
+    }
+
+    public boolean matches(List<PolicySelector> selectors) {
+        return selectors.stream().anyMatch(this::matches);
+    }
+
+    private static boolean isInternet(Prefix network) {
+        return network.length() == 0 || NON_INTERNET_PREFIXES.stream().noneMatch(network::overlaps);
+    }
+}

@@ -1,0 +1,194 @@
+package io.wgfabric.protocol.internal.client;
+
+import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
+import io.wgfabric.protocol.internal.wire.ApiProblemType;
+import java.io.EOFException;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.http.HttpConnectTimeoutException;
+import java.util.Map;
+import javax.net.ssl.SSLHandshakeException;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+
+/**
+ * Thrown when a manager rejects a request or no manager is reachable. The message is a single line for an operator.
+ *
+ * <p>A rejected request fails again if it is retried. If no manager was reachable or the outcome is unknown, the
+ * request can be retried with the same request ID.
+ */
+public final class ControlPlaneException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    private static final int TOO_MANY_REQUESTS = 429;
+    private static final int SERVICE_UNAVAILABLE = 503;
+
+    /** The JDK's message for a connection that was closed during the TLS handshake. */
+    private static final String HANDSHAKE_TERMINATED = "Remote host terminated the handshake";
+
+    /** The status code used when no manager responded. */
+    public static final int UNREACHABLE = 0;
+
+    private final int status;
+    private final String slug;
+    private final transient StateVersion asOf;
+
+    /** The ID of the rejected request as recorded by the managers, or null if unknown. */
+    private final transient @Nullable RequestId request;
+
+    public ControlPlaneException(int status, String slug, String message, Throwable cause) {
+        super(message, cause);
+        this.status = status;
+        this.slug = slug;
+        this.asOf = StateVersion.NONE;
+        this.request = null;
+    }
+
+    private ControlPlaneException(ControlPlaneException original, RequestId request) {
+        super(original.getMessage(), original.getCause() == null ? original : original.getCause());
+        this.status = original.status;
+        this.slug = original.slug;
+        this.asOf = original.asOf;
+        this.request = request;
+    }
+
+    public ControlPlaneException(int status, String slug, String message) {
+        this(status, slug, message, StateVersion.NONE);
+    }
+
+    ControlPlaneException(int status, String slug, String message, StateVersion asOf) {
+        super(message);
+        this.status = status;
+        this.slug = slug;
+        this.asOf = asOf;
+        this.request = null;
+    }
+
+    /** Creates an exception from an error response, whose body may be an RFC 9457 problem document. */
+    static ControlPlaneException fromResponse(String manager, int status, byte[] body) {
+        String slug = "http-" + status;
+        StateVersion asOf = StateVersion.NONE;
+        String detail = "manager " + manager + " returned HTTP status " + status;
+        try {
+            Map<String, String> problem = JsonRecordCodec.scalars(body);
+            String type = problem.getOrDefault("type", "");
+            slug = type.isEmpty() ? slug : type.substring(type.lastIndexOf(':') + 1);
+            detail = problem.getOrDefault("detail", detail);
+            asOf = new StateVersion(
+                    Long.parseLong(problem.getOrDefault("epoch", "0")),
+                    new Revision(Long.parseLong(problem.getOrDefault("revision", "0"))));
+        } catch (JacksonException | IllegalArgumentException e) {
+            // The body is not a problem document, so only the status is known.
+            return new ControlPlaneException(status, slug, detail, e);
+        }
+        return new ControlPlaneException(status, slug, detail, asOf);
+    }
+
+    /** Creates an exception for a manager that did not respond, with a message that suggests a fix. */
+    static ControlPlaneException unreachable(String manager, IOException e) {
+        if (e instanceof ManagerHttpClient.ProxyException) {
+            String message = "cannot connect to manager " + manager + ": " + e.getMessage();
+            return new ControlPlaneException(UNREACHABLE, "unreachable", message, e);
+        }
+        if (hasCause(e, SSLHandshakeException.class)
+                && (hasCause(e, EOFException.class) || rootMessage(e).equals(HANDSHAKE_TERMINATED))) {
+            String message = "manager " + manager
+                    + " closed the connection: it is shutting down or has too many connections; try again";
+            return new ControlPlaneException(UNREACHABLE, "unreachable", message, e);
+        }
+        if (hasCause(e, SSLHandshakeException.class)) {
+            String message = "manager " + manager + " does not belong to this cluster: " + rootMessage(e);
+            return new ControlPlaneException(UNREACHABLE, "untrusted", message, e);
+        }
+        if (hasCause(e, ConnectException.class) || e instanceof HttpConnectTimeoutException) {
+            String message =
+                    "cannot connect to manager " + manager + "; check that it is running and that its port is open";
+            return new ControlPlaneException(UNREACHABLE, "unreachable", message, e);
+        }
+        String message = "no response from manager " + manager + " (" + rootMessage(e)
+                + "); the request may have been applied: check the result, or retry";
+        return new ControlPlaneException(UNREACHABLE, NO_RESPONSE, message, e);
+    }
+
+    static boolean hasCause(Throwable thrown, Class<? extends Throwable> type) {
+        for (Throwable t = thrown; t != null; t = t.getCause()) {
+            if (type.isInstance(t)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static String rootMessage(Throwable thrown) {
+        Throwable root = thrown;
+        for (Throwable t = thrown; t != null; t = t.getCause()) {
+            root = t;
+        }
+        return root.getMessage() == null ? "" : root.getMessage();
+    }
+
+    /** Returns a copy of this exception with the given request ID. Pass the ID as the managers record it. */
+    public ControlPlaneException withRequestId(RequestId requestId) {
+        return new ControlPlaneException(this, requestId);
+    }
+
+    public @Nullable RequestId request() {
+        return request;
+    }
+
+    /**
+     * Returns the version of the cluster state on which the manager based its rejection. {@link StateVersion#NONE} if
+     * unknown.
+     */
+    public StateVersion asOf() {
+        return asOf;
+    }
+
+    /** Returns the HTTP status, or {@link #UNREACHABLE}. */
+    public int status() {
+        return status;
+    }
+
+    /** Returns the stable identifier of the problem type, such as {@code token-expired}. */
+    public String slug() {
+        return slug;
+    }
+
+    public boolean is(ApiProblemType type) {
+        return slug.equals(type.slug());
+    }
+
+    public boolean is(CommandRejection.Reason reason) {
+        return slug.equals(reason.slug());
+    }
+
+    /** The error type for a request that got no response. The request was sent, so it may have been applied. */
+    static final String NO_RESPONSE = "unanswered";
+
+    /** Returns whether the request definitely had no effect. True if it was rejected or never sent. */
+    public boolean hadNoEffect() {
+        return isRejection() || status == TOO_MANY_REQUESTS || (status == UNREACHABLE && !slug.equals(NO_RESPONSE));
+    }
+
+    /** Returns whether no connection could be established through the HTTP proxy. The message says why. */
+    public boolean isProxyFailure() {
+        return hasCause(this, ManagerHttpClient.ProxyException.class);
+    }
+
+    /** Returns whether the same request may succeed once the managers have started or recovered. */
+    public boolean isTransient() {
+        return status == TOO_MANY_REQUESTS
+                || status == SERVICE_UNAVAILABLE
+                || slug.equals("unreachable")
+                || slug.equals(NO_RESPONSE);
+    }
+
+    /** Returns whether a manager rejected the request permanently. Rate limiting (429) does not count. */
+    public boolean isRejection() {
+        return status >= 400 && status < 500 && status != TOO_MANY_REQUESTS;
+    }
+}

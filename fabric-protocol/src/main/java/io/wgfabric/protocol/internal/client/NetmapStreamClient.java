@@ -1,0 +1,303 @@
+package io.wgfabric.protocol.internal.client;
+
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.protocol.internal.Timing;
+import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
+import io.wgfabric.protocol.internal.netmap.SignedNetmap;
+import io.wgfabric.protocol.internal.netmap.SignedNetmapDelta;
+import io.wgfabric.protocol.internal.system.SchedulingDelay;
+import io.wgfabric.protocol.internal.wire.ProbeMessages.ProbeInstruction;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+
+/**
+ * Streams netmap updates from one manager and fails over to another when the stream goes silent. The stream is
+ * line-delimited, runs over HTTP/2, and carries keepalives between updates. Runs on its own thread until closed.
+ */
+public final class NetmapStreamClient implements AutoCloseable {
+    /** How long the stream may be silent before the manager is considered dead. Managers send a keepalive every 2 s. */
+    static final Duration READ_TIMEOUT = Duration.ofSeconds(5);
+
+    /** How late a line may be after a keepalive that announces a longer silence. */
+    private static final Duration ANNOUNCED_SILENCE_MARGIN = Duration.ofMillis(1_500);
+
+    /** The last field of such a line, in seconds. Managers send it only to a node that has asked for it. */
+    private static final String SILENCE_FIELD = "\"next\":";
+
+    /** The prefix of a keepalive line. Most lines are keepalives and need no parsing. */
+    private static final String KEEPALIVE_PREFIX = "{\"ping\":";
+
+    public static final Duration MIN_BACKOFF = Duration.ofMillis(100);
+    public static final Duration MAX_BACKOFF = Duration.ofSeconds(3);
+
+    /** The maximum reconnect delay for a quarantined node. Managers reject all requests from such a node. */
+    static final Duration MAX_QUARANTINE_BACKOFF = Duration.ofSeconds(30);
+
+    private static final Logger LOGGER = System.getLogger(NetmapStreamClient.class.getName());
+
+    /** Receives the events of the netmap stream. Called on the watch thread. */
+    public interface Listener {
+        /** Returns the query string that tells the manager which netmap the node already has. May be empty. */
+        String query();
+
+        void onOpen();
+
+        /** Called with a full netmap that has not been verified yet. Returns whether to continue the stream. */
+        boolean onNetmap(SignedNetmap signed);
+
+        /** Called with a raw delta line that has not been verified yet. Returns whether to continue the stream. */
+        boolean onDelta(String line);
+
+        /** Called when this node is awaiting approval. The stream stays open and reports the approval. */
+        void onPending(String message);
+
+        /** Called when an operator wants this node to ping a peer. Must not block. */
+        void onProbe(ProbeInstruction instruction);
+
+        /**
+         * Called when a manager rejects this node. For example, the node may not be an active member.
+         *
+         * @param asOf the state version on which the manager based its decision
+         * @return whether every manager will reject the node until it is readmitted
+         */
+        boolean onRejected(String slug, String message, StateVersion asOf);
+    }
+
+    /** A JSON message on the stream of netmap updates. A single delta is sent as a raw line instead. */
+    record WatchEvent(
+            @Nullable String netmap,
+            @Nullable List<String> deltas,
+            @Nullable String pending,
+            @Nullable Long ping,
+            @Nullable ProbeInstruction probe,
+            @Nullable String gone,
+            @Nullable Long epoch,
+            @Nullable Long revision) {
+        StateVersion asOf() {
+            return epoch == null || revision == null
+                    ? StateVersion.NONE
+                    : new StateVersion(epoch, new Revision(revision));
+        }
+    }
+
+    private final ControlPlaneClient client;
+    private final Listener listener;
+    private final Thread reader;
+    private final Thread watchdog;
+    private volatile boolean closed;
+    private volatile long lastLineNanos;
+    private volatile Duration readTimeout = READ_TIMEOUT;
+    private volatile @Nullable InputStream activeStream;
+    private final AtomicLong streamCount = new AtomicLong();
+
+    /** Whether the reader thread is opening a stream. It may be interrupted in that state. Guarded by {@code this}. */
+    private boolean connecting;
+
+    public NetmapStreamClient(ControlPlaneClient client, Listener listener) {
+        this.client = client;
+        this.listener = listener;
+        reader = daemon("fabric-watch", this::run);
+        watchdog = daemon("fabric-watchdog", this::runWatchdog);
+    }
+
+    private static Thread daemon(String name, Runnable task) {
+        Thread thread = new Thread(task, name);
+        thread.setDaemon(true);
+        return thread;
+    }
+
+    public void start() {
+        reader.start();
+        watchdog.start();
+    }
+
+    /** Returns the number of streams opened so far, including reconnects. */
+    public long streamCount() {
+        return streamCount.get();
+    }
+
+    /** Returns the sequence number of the open stream, starting at 1, or 0 if none is open. */
+    public long currentStream() {
+        return activeStream == null ? 0 : streamCount.get();
+    }
+
+    private void run() {
+        Duration backoff = MIN_BACKOFF;
+        while (!closed) {
+            Duration maxBackoff = MAX_BACKOFF;
+            try (InputStream stream = connect("/v1/watch" + listener.query())) {
+                lastLineNanos = System.nanoTime();
+                readTimeout = READ_TIMEOUT;
+                activeStream = stream;
+                streamCount.incrementAndGet();
+                listener.onOpen();
+                Duration previousBackoff = backoff;
+                backoff = MIN_BACKOFF;
+                if (!read(stream)) {
+                    backoff = previousBackoff;
+                }
+            } catch (ControlPlaneException e) {
+                if (e.isRejection()) {
+                    boolean quarantined = listener.onRejected(e.slug(), String.valueOf(e.getMessage()), e.asOf());
+                    maxBackoff = quarantined ? MAX_QUARANTINE_BACKOFF : MAX_BACKOFF;
+                } else {
+                    String message = "Cannot open a watch stream to any manager to receive configuration updates: {0}";
+                    LOGGER.log(Level.DEBUG, message, e.getMessage());
+                }
+            } catch (IOException | RuntimeException e) {
+                // The node gets no updates without a watch, so reconnect regardless of what this manager sent.
+                LOGGER.log(Level.DEBUG, "Watch stream failed: {0}", e.getMessage());
+            } finally {
+                activeStream = null;
+            }
+            // Add jitter, so that the agents of a failed manager do not all reconnect at once.
+            LockSupport.parkNanos(
+                    backoff.toNanos() / 2 + ThreadLocalRandom.current().nextLong(backoff.toNanos()));
+            backoff = nextBackoff(backoff, maxBackoff);
+        }
+    }
+
+    private InputStream connect(String path) {
+        synchronized (this) {
+            connecting = true;
+        }
+        try {
+            return client.openStream(path);
+        } finally {
+            synchronized (this) {
+                connecting = false;
+                // Clear a late interrupt, which would close the next file channel that the listener writes to.
+                var unused = Thread.interrupted();
+            }
+        }
+    }
+
+    public static Duration nextBackoff(Duration backoff, Duration maxBackoff) {
+        Duration doubled = backoff.multipliedBy(2);
+        return doubled.compareTo(maxBackoff) < 0 ? doubled : maxBackoff;
+    }
+
+    /** Passes netmap updates to the listener until the stream ends. Returns false if the listener rejects one. */
+    private boolean read(InputStream stream) throws IOException {
+        BufferedReader lines = new BufferedReader(new InputStreamReader(stream, StandardCharsets.UTF_8));
+        String text = lines.readLine();
+        while (text != null && !closed) {
+            lastLineNanos = System.nanoTime();
+            if (!dispatch(text)) {
+                return false;
+            }
+            text = lines.readLine();
+        }
+        return true;
+    }
+
+    private boolean dispatch(String text) throws IOException {
+        if (text.startsWith(KEEPALIVE_PREFIX)) {
+            readTimeout = readTimeoutAfter(text);
+            return true;
+        }
+        if (SignedNetmapDelta.hasDeltaFraming(text)) {
+            return listener.onDelta(text);
+        }
+        WatchEvent event;
+        try {
+            event = JsonRecordCodec.readTolerant(text.getBytes(StandardCharsets.UTF_8), WatchEvent.class);
+        } catch (JacksonException e) {
+            throw new IOException(
+                    "cannot parse a line of the watch stream, which carries configuration updates from the manager", e);
+        }
+        String netmap = event.netmap();
+        if (netmap != null) {
+            return listener.onNetmap(new SignedNetmap(netmap, event.deltas() == null ? List.of() : event.deltas()));
+        }
+        if (event.pending() != null) {
+            listener.onPending(event.pending());
+        }
+        if (event.probe() != null) {
+            listener.onProbe(event.probe());
+        }
+        if (event.gone() != null) {
+            var unused = listener.onRejected("node-" + event.gone().split(":", 2)[0], event.gone(), event.asOf());
+        }
+        return true;
+    }
+
+    /** Returns the timeout that follows a keepalive line. A manager cannot extend it beyond the idle probe interval. */
+    static Duration readTimeoutAfter(String keepalive) {
+        int field = keepalive.indexOf(SILENCE_FIELD);
+        if (field < 0) {
+            return READ_TIMEOUT;
+        }
+        long seconds = Long.parseLong(keepalive, field + SILENCE_FIELD.length(), keepalive.length() - 1, 10);
+        return ANNOUNCED_SILENCE_MARGIN.plusSeconds(Math.min(seconds, Timing.IDLE_PROBE_INTERVAL.toSeconds()));
+    }
+
+    /** Returns the reason in a manager's message about a quarantine or removal, without the leading status. */
+    public static String exclusionReason(String message) {
+        return message.replaceFirst("^(node \\S+ is )?(quarantined|removed): ", "");
+    }
+
+    /** Aborts a read that is blocked on an unresponsive manager. */
+    private void runWatchdog() {
+        long delayNanos = READ_TIMEOUT.toNanos();
+        while (!closed) {
+            long dueNanos = System.nanoTime() + delayNanos;
+            LockSupport.parkNanos(delayNanos);
+            SchedulingDelay.PROCESS.record(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - dueNanos));
+            InputStream stream = activeStream;
+            long idleNanos = stream == null ? 0 : System.nanoTime() - lastLineNanos;
+            long timeoutNanos = SchedulingDelay.PROCESS.extend(readTimeout.toNanos());
+            if (stream != null && idleNanos > timeoutNanos) {
+                lastLineNanos = System.nanoTime();
+                // Retrying this manager first would take long enough for the others to mark the node offline.
+                client.demoteStreamManager();
+                client.reconnect();
+                closeQuietly(stream);
+            }
+            // Sleep until the timeout can next expire, to minimize wakeups on an idle node.
+            delayNanos = Math.max(readTimeout.toNanos() - idleNanos, READ_TIMEOUT.toNanos() / 10);
+        }
+    }
+
+    /** Forces a reconnect by aborting the current stream, connection attempt or backoff. */
+    public void reopen() {
+        synchronized (this) {
+            if (connecting) {
+                reader.interrupt();
+            }
+        }
+        LockSupport.unpark(reader);
+        closeQuietly(activeStream);
+    }
+
+    private static void closeQuietly(@Nullable InputStream stream) {
+        try {
+            if (stream != null) {
+                stream.close();
+            }
+        } catch (IOException e) {
+            LOGGER.log(Level.DEBUG, "Failed to close the update stream from the manager: {0}", e.getMessage());
+        }
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        reopen();
+        LockSupport.unpark(watchdog);
+    }
+}

@@ -1,0 +1,318 @@
+package io.wgfabric.protocol.internal.crypto;
+
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.ClusterId;
+import java.io.IOException;
+import java.math.BigInteger;
+import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
+import java.security.KeyPair;
+import java.security.NoSuchAlgorithmException;
+import java.security.PrivateKey;
+import java.security.PublicKey;
+import java.security.SecureRandom;
+import java.security.Signature;
+import java.security.cert.X509Certificate;
+import java.security.interfaces.ECPublicKey;
+import java.security.spec.X509EncodedKeySpec;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Date;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import org.bouncycastle.asn1.ASN1Encoding;
+import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.GeneralNamesBuilder;
+import org.bouncycastle.asn1.x509.KeyPurposeId;
+import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.asn1.x509.Time;
+import org.bouncycastle.asn1.x509.Validity;
+import org.bouncycastle.cert.CertIOException;
+import org.bouncycastle.cert.X509v3CertificateBuilder;
+import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.pkcs.PKCS10CertificationRequest;
+import org.jspecify.annotations.Nullable;
+
+/** The cluster's certificate authority: a single-level ECDSA P-256 CA. Thread-safe. */
+public final class CertificateAuthority {
+    private static final Duration CA_LIFETIME = Duration.ofDays(3650);
+
+    /** The tolerated clock skew. Certificates are backdated by this amount. */
+    public static final Duration CLOCK_SKEW = Duration.ofMinutes(5);
+
+    /** The default lifetime of a node certificate. */
+    public static final Duration NODE_CERT_LIFETIME = Duration.ofDays(7);
+
+    private static final String CONFIG_SIGNER = "config-signer";
+
+    private static final SecureRandom RANDOM = new SecureRandom();
+
+    private final X509Certificate certificate;
+    private final PrivateKey key;
+    private final Duration nodeCertLifetime;
+    private volatile @Nullable CachedValidity lastValidity;
+
+    /**
+     * A cached certificate validity period. Certificates issued in the same second share it, because encoding times is
+     * slow.
+     */
+    private record CachedValidity(long second, Duration lifetime, Validity validity) {}
+
+    public CertificateAuthority(X509Certificate certificate, PrivateKey key) {
+        this(certificate, key, NODE_CERT_LIFETIME);
+    }
+
+    public CertificateAuthority(X509Certificate certificate, PrivateKey key, Duration nodeCertLifetime) {
+        this.certificate = certificate;
+        this.key = key;
+        this.nodeCertLifetime = nodeCertLifetime;
+    }
+
+    /** Creates the self-signed CA of a new cluster. */
+    public static CertificateAuthority create(ClusterId cluster, KeyPair keyPair, Instant now) {
+        X500Name name = new X500Name("CN=fabric authority,O=" + cluster);
+        X509Certificate selfSigned = buildCaCertificate(
+                name, keyPair.getPublic(), Date.from(now.plus(CA_LIFETIME)), keyPair.getPrivate(), null, now);
+        return new CertificateAuthority(selfSigned, keyPair.getPrivate());
+    }
+
+    /**
+     * Cross-signs the next CA's public key. Nodes that trust this CA then also trust its successor. The certificate has
+     * the shared subject name and is valid until this CA's certificate expires ("new with old", RFC 4210 section
+     * 4.4.1).
+     */
+    public X509Certificate crossCertify(PublicKey next, Instant now) {
+        X500Name name =
+                X500Name.getInstance(certificate.getSubjectX500Principal().getEncoded());
+        return buildCaCertificate(name, next, certificate.getNotAfter(), key, certificate.getPublicKey(), now);
+    }
+
+    /** Builds and signs a CA certificate, which is self-signed if {@code issuer} is null. */
+    private static X509Certificate buildCaCertificate(
+            X500Name name,
+            PublicKey subject,
+            Date notAfter,
+            PrivateKey signer,
+            @Nullable PublicKey issuer,
+            Instant now) {
+        X509v3CertificateBuilder builder = new JcaX509v3CertificateBuilder(
+                name, randomSerial(), Date.from(now.minus(CLOCK_SKEW)), notAfter, name, subject);
+        try {
+            // Go counts the next CA's cross-certificate against the path length, although it is self-issued.
+            builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(issuer == null ? 1 : 0));
+            builder.addExtension(
+                    Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.digitalSignature));
+            addKeyIdentifiers(builder, subject, issuer);
+        } catch (CertIOException e) {
+            throw new CryptoException("cannot create the CA certificate", e);
+        }
+        return sign(builder, signer);
+    }
+
+    /**
+     * Adds the key identifier extensions to a certificate. Strict verifiers need them to find the issuer (RFC 5280
+     * sections 4.2.1.1, 4.2.1.2).
+     */
+    private static void addKeyIdentifiers(
+            X509v3CertificateBuilder builder, PublicKey subject, @Nullable PublicKey issuer) throws CertIOException {
+        try {
+            JcaX509ExtensionUtils identifiers = new JcaX509ExtensionUtils();
+            builder.addExtension(
+                    Extension.subjectKeyIdentifier, false, identifiers.createSubjectKeyIdentifier(subject));
+            if (issuer != null) {
+                builder.addExtension(
+                        Extension.authorityKeyIdentifier, false, identifiers.createAuthorityKeyIdentifier(issuer));
+            }
+        } catch (NoSuchAlgorithmException e) {
+            throw new CryptoException(
+                    "this Java runtime does not support SHA-1, which certificate key identifiers require", e);
+        }
+    }
+
+    public X509Certificate certificate() {
+        return certificate;
+    }
+
+    /** Issues a node certificate for TLS client and server authentication. */
+    public X509Certificate issueNode(PublicKey subject, NodeIdentity identity, Instant now) {
+        return Certificates.decode(issueEncoded(subject, identity, now));
+    }
+
+    /** Issues a node certificate in DER form. This skips parsing, which is slower than signing. */
+    public Bytes issueEncoded(PublicKey subject, NodeIdentity identity, Instant now) {
+        return issue(
+                subject,
+                identity,
+                validity(now, nodeCertLifetime),
+                Set.of(new SubjectAltName(identity.node().text())));
+    }
+
+    /** Reissues a node certificate for the given DNS names and IP addresses. Its key and validity period are kept. */
+    public X509Certificate reissueFor(X509Certificate node, Set<SubjectAltName> hosts) {
+        Validity validity = new Validity(new Time(node.getNotBefore()), new Time(node.getNotAfter()));
+        return Certificates.decode(
+                issue(node.getPublicKey(), NodeIdentity.of(node).orElseThrow(), validity, hosts));
+    }
+
+    private Bytes issue(PublicKey subject, NodeIdentity identity, Validity validity, Set<SubjectAltName> hosts) {
+        GeneralNamesBuilder names = new GeneralNamesBuilder()
+                .addName(new GeneralName(GeneralName.uniformResourceIdentifier, identity.uri()));
+        hosts.forEach(host -> names.addName(host.toGeneralName()));
+        X509v3CertificateBuilder builder = leafBuilder(identity.node().text(), identity.cluster(), subject, validity);
+        try {
+            builder.addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(new KeyPurposeId[] {
+                KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth
+            }));
+            builder.addExtension(Extension.subjectAlternativeName, false, names.build());
+        } catch (CertIOException e) {
+            throw new CryptoException("cannot create the node certificate", e);
+        }
+        return signEncoded(builder, key);
+    }
+
+    /**
+     * Issues a certificate that is valid only for signing netmaps. {@code generation} is the version of the signing
+     * key.
+     */
+    public X509Certificate issueNetmapSigner(ClusterId cluster, int generation, PublicKey subject, Instant now) {
+        X509v3CertificateBuilder builder = leafBuilder(CONFIG_SIGNER, cluster, subject, validity(now, CA_LIFETIME));
+        try {
+            var uri = new GeneralName(GeneralName.uniformResourceIdentifier, netmapSignerUri(cluster, generation));
+            builder.addExtension(Extension.subjectAlternativeName, false, new GeneralNames(uri));
+        } catch (CertIOException e) {
+            throw new CryptoException("cannot create the netmap signer certificate", e);
+        }
+        return sign(builder, key);
+    }
+
+    /**
+     * Returns the key version (generation) stated in a netmap signing certificate. The result is empty if the
+     * certificate is not a netmap signer certificate of this cluster. The caller must have verified the issuer.
+     */
+    public static OptionalInt netmapSignerGeneration(X509Certificate certificate, ClusterId cluster) {
+        List<String> uris = Certificates.uris(certificate);
+        if (uris.size() != 1 || certificate.getBasicConstraints() >= 0) {
+            return OptionalInt.empty();
+        }
+        String uri = uris.get(0);
+        String baseUri = netmapSignerUri(cluster, 1);
+        if (uri.equals(baseUri)) {
+            return OptionalInt.of(1);
+        }
+        if (!uri.startsWith(baseUri + "/")) {
+            return OptionalInt.empty();
+        }
+        try {
+            int generation = Integer.parseInt(uri.substring(baseUri.length() + 1));
+            return generation > 1 ? OptionalInt.of(generation) : OptionalInt.empty();
+        } catch (NumberFormatException e) {
+            return OptionalInt.empty();
+        }
+    }
+
+    /** Returns the cluster that a netmap signing certificate names, if any. The certificate is not verified. */
+    public static Optional<ClusterId> netmapSignerCluster(X509Certificate certificate) {
+        return Certificates.uris(certificate).stream()
+                .map(uri -> uri.split("/", -1))
+                .filter(parts -> parts.length > 3 && parts[3].equals(CONFIG_SIGNER))
+                .findFirst()
+                .map(parts -> new ClusterId(parts[2]));
+    }
+
+    private static String netmapSignerUri(ClusterId cluster, int generation) {
+        return "wgfabric://" + cluster + "/" + CONFIG_SIGNER + (generation == 1 ? "" : "/" + generation);
+    }
+
+    private Validity validity(Instant now, Duration lifetime) {
+        CachedValidity cached = lastValidity;
+        if (cached == null
+                || cached.second() != now.getEpochSecond()
+                || !cached.lifetime().equals(lifetime)) {
+            Validity validity =
+                    new Validity(new Time(Date.from(now.minus(CLOCK_SKEW))), new Time(Date.from(now.plus(lifetime))));
+            cached = new CachedValidity(now.getEpochSecond(), lifetime, validity);
+            lastValidity = cached;
+        }
+        return cached.validity();
+    }
+
+    private X509v3CertificateBuilder leafBuilder(String name, ClusterId cluster, PublicKey subject, Validity validity) {
+        X509v3CertificateBuilder builder = new JcaX509v3CertificateBuilder(
+                X500Name.getInstance(certificate.getSubjectX500Principal().getEncoded()),
+                randomSerial(),
+                validity.getNotBefore(),
+                validity.getNotAfter(),
+                new X500Name("CN=" + name + ",O=" + cluster),
+                subject);
+        try {
+            builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(false));
+            builder.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature));
+            addKeyIdentifiers(builder, subject, certificate.getPublicKey());
+        } catch (CertIOException e) {
+            throw new CryptoException("cannot create the certificate", e);
+        }
+        return builder;
+    }
+
+    /** Returns a CSR's public key. Throws {@link CryptoException} unless it is a P-256 key that signed the CSR. */
+    public static PublicKey verifyCsr(Bytes csr) {
+        if (csr.length() > Certificates.MAX_BYTES) {
+            throw new CryptoException("CSR must be at most " + Certificates.MAX_BYTES + " bytes");
+        }
+        try {
+            PKCS10CertificationRequest parsed = new PKCS10CertificationRequest(csr.toArray());
+            var spec = new X509EncodedKeySpec(parsed.getSubjectPublicKeyInfo().getEncoded());
+            PublicKey subject = KeyFactory.getInstance("EC").generatePublic(spec);
+            boolean p256 = subject instanceof ECPublicKey ec
+                    && ec.getParams().getCurve().getField().getFieldSize() == 256;
+            if (!p256 || !isSignedBy(parsed, subject)) {
+                throw new CryptoException("CSR must be for a P-256 key and be signed by that key with SHA-256");
+            }
+            return subject;
+        } catch (CryptoException e) {
+            throw e;
+        } catch (IOException | GeneralSecurityException | RuntimeException e) {
+            // The JDK and BouncyCastle throw undocumented exceptions for some malformed keys.
+            throw new CryptoException("malformed CSR", e);
+        }
+    }
+
+    /** Verifies a CSR's signature (RFC 2986 section 4.2). BouncyCastle's verifier would compute it twice. */
+    private static boolean isSignedBy(PKCS10CertificationRequest csr, PublicKey key)
+            throws GeneralSecurityException, IOException {
+        Signature signature = SignatureProviderSelector.ecdsa();
+        signature.initVerify(key);
+        signature.update(csr.toASN1Structure().getCertificationRequestInfo().getEncoded(ASN1Encoding.DER));
+        return csr.getSignatureAlgorithm().getAlgorithm().equals(EcdsaSigner.ALGORITHM.getAlgorithm())
+                && signature.verify(csr.getSignature());
+    }
+
+    private static X509Certificate sign(X509v3CertificateBuilder builder, PrivateKey key) {
+        return Certificates.decode(signEncoded(builder, key));
+    }
+
+    private static Bytes signEncoded(X509v3CertificateBuilder builder, PrivateKey key) {
+        try {
+            return Bytes.of(builder.build(new EcdsaSigner(SignatureProviderSelector.ecdsa(), key))
+                    .getEncoded());
+        } catch (GeneralSecurityException | IOException e) {
+            throw new CryptoException("cannot sign the certificate", e);
+        }
+    }
+
+    /**
+     * Returns a random certificate serial number of up to 128 bits. Serial numbers must be positive and unique (RFC
+     * 5280 section 4.1.2.2).
+     */
+    private static BigInteger randomSerial() {
+        return new BigInteger(127, RANDOM).add(BigInteger.ONE);
+    }
+}

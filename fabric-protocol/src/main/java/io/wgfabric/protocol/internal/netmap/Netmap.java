@@ -1,0 +1,697 @@
+package io.wgfabric.protocol.internal.netmap;
+
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.DnsSettings;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.net.PortRange;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.GatewaySettings;
+import io.wgfabric.api.node.KeyRotation;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.api.node.Topology;
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.policy.AccessRule;
+import io.wgfabric.api.policy.PolicySelector;
+import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.api.security.SigningKeyVersions;
+import io.wgfabric.protocol.internal.FeatureLevels;
+import io.wgfabric.protocol.internal.SigningKeyNames;
+import io.wgfabric.protocol.internal.access.ClusterServices;
+import io.wgfabric.protocol.internal.access.FilterRule;
+import io.wgfabric.protocol.internal.access.PacketFilterCompiler;
+import io.wgfabric.protocol.internal.access.TrafficSourceOrDestination;
+import io.wgfabric.protocol.internal.crypto.CaCertificate;
+import io.wgfabric.protocol.internal.crypto.CryptoException;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The network configuration that managers send to agents. It lists the active nodes, including the receiver. In a full
+ * mesh all nodes share one netmap, so it is encoded and signed once and each node derives its own part. In a
+ * hub-and-spoke topology each spoke gets its own ({@link HubAndSpokeNetmapFactory}), which omits the other spokes.
+ *
+ * <p>An agent ignores fields that it does not know, so a later release can add optional ones. If ignoring a field would
+ * let through traffic that it restricts, a netmap that has the field must also set {@code minFeatureLevel}. So must a
+ * netmap with a new kind of value in its access policy or DNS settings. Elsewhere, a new kind of value makes the netmap
+ * unreadable, so add a field instead.
+ *
+ * @param revision the state revision; a node rejects a netmap older than its current one
+ * @param members the nodes, sorted by ID
+ * @param oldestSigner the oldest trusted generation of the netmap signing key; earlier ones are permanently retired.
+ *     Null for 1
+ * @param authorities the only CAs to trust from now on, the active one first; null until the first CA rotation
+ * @param topology null for {@link Topology#MESH}
+ * @param spoke the spoke that this netmap is for; null if it is shared
+ * @param rules the ACL rules, with groups expanded; null if there is no access policy and all traffic is allowed
+ * @param dns null for {@link DnsSettings#DEFAULT}
+ * @param gateways null if the cluster has never had a gateway
+ * @param minFeatureLevel the feature level that an agent must support to enforce this netmap; null for any. A build
+ *     that does not support it reads the access policy as empty, which denies inbound connections
+ */
+public record Netmap(
+        ClusterId cluster,
+        long epoch,
+        Revision revision,
+        int mtu,
+        List<Prefix> pools,
+        List<Member> members,
+        @Nullable Integer oldestSigner,
+        @Nullable List<CaCertificate> authorities,
+        @Nullable Topology topology,
+        @Nullable SpokeConfig spoke,
+        @Nullable List<AccessRule> rules,
+        @Nullable DnsSettings dns,
+        @Nullable GatewaySettings gateways,
+        @Nullable Integer minFeatureLevel) {
+    /** The default MTU, as in wg-quick. It is Ethernet's 1,500 bytes minus the IPv6 and WireGuard overhead. */
+    public static final int DEFAULT_MTU = 1420;
+
+    public Netmap {
+        Objects.requireNonNull(cluster);
+        Objects.requireNonNull(revision);
+        pools = List.copyOf(pools);
+        members = List.copyOf(members);
+        authorities = authorities == null ? null : List.copyOf(authorities);
+        rules = rules == null ? null : List.copyOf(rules);
+        if (isUnsupported(minFeatureLevel)) {
+            rules = List.of();
+            spoke = spoke == null ? null : new SpokeConfig(spoke.receiver(), spoke.routes(), List.of());
+        }
+    }
+
+    static boolean isUnsupported(@Nullable Integer level) {
+        return level != null && level > FeatureLevels.LATEST;
+    }
+
+    /** Returns whether this build is too old to enforce this netmap, and therefore denies inbound connections. */
+    public boolean requiresUpgrade() {
+        return isUnsupported(minFeatureLevel);
+    }
+
+    public Netmap(
+            ClusterId cluster,
+            long epoch,
+            Revision revision,
+            int mtu,
+            List<Prefix> pools,
+            List<Member> members,
+            @Nullable Integer oldestSigner,
+            @Nullable List<CaCertificate> authorities,
+            @Nullable Topology topology,
+            @Nullable SpokeConfig spoke) {
+        this(
+                cluster,
+                epoch,
+                revision,
+                mtu,
+                pools,
+                members,
+                oldestSigner,
+                authorities,
+                topology,
+                spoke,
+                null,
+                null,
+                null,
+                null);
+    }
+
+    /** Creates a full-mesh netmap with default settings. It assumes that the signing key was never rotated. */
+    public Netmap(ClusterId cluster, long epoch, Revision revision, int mtu, List<Prefix> pools, List<Member> members) {
+        this(cluster, epoch, revision, mtu, pools, members, null, null, null, null);
+    }
+
+    /**
+     * The netmap settings for one spoke in a hub-and-spoke network.
+     *
+     * @param receiver the only node that may use the netmap
+     * @param routes the subnet routes of nodes that the netmap omits
+     * @param filter the precomputed packet filter, since a spoke does not know the other nodes; null if there is no
+     *     access policy
+     */
+    public record SpokeConfig(
+            NodeId receiver, List<Prefix> routes, @Nullable List<FilterRule> filter) {
+        public SpokeConfig {
+            routes = List.copyOf(routes);
+            filter = filter == null ? null : List.copyOf(filter);
+        }
+
+        public SpokeConfig(NodeId receiver, List<Prefix> routes) {
+            this(receiver, routes, null);
+        }
+    }
+
+    /** Returns a node's inbound packet filter rules. An empty optional means that all traffic is allowed. */
+    public Optional<List<FilterRule>> filterRulesFor(Member self) {
+        if (spoke != null) {
+            return Optional.ofNullable(spoke.filter());
+        }
+        if (rules == null) {
+            return Optional.empty();
+        }
+        PacketFilterCompiler filters = new PacketFilterCompiler(
+                rules, members.stream().map(Member::flowEndpoint).toList(), pools);
+        List<FilterRule> filter = new ArrayList<>(filters.compile(self.flowEndpoint(), self.subnetRoutes()));
+        if (self.isHub()) {
+            filter.addAll(filters.compileForHub(subnetsOfOthers(self)));
+        }
+        return Optional.of(filter);
+    }
+
+    /** Returns the subnets that are routed to nodes other than the given one, without default routes. */
+    public List<Prefix> subnetsOfOthers(Member self) {
+        Stream<Prefix> ofMembers = members.stream()
+                .filter(member -> !member.id().equals(self.id()))
+                .flatMap(member -> member.subnetRoutes().stream());
+        return Stream.concat(ofMembers, routesViaHubs().stream())
+                .filter(subnet -> subnet.length() > 0 && !self.subnetRoutes().contains(subnet))
+                .toList();
+    }
+
+    /** Returns which members may exchange the traffic that the access policy always allows. */
+    public ClusterServices clusterServices() {
+        return new ClusterServices(
+                addressesOf(member -> member.belongsToTenant() && !member.isInfrastructure()),
+                addressesOf(Member::isInfrastructure));
+    }
+
+    private List<Prefix> addressesOf(Predicate<Member> predicate) {
+        return members.stream()
+                .filter(predicate)
+                .flatMap(member -> member.addresses().stream())
+                .map(Address::toPrefix)
+                .toList();
+    }
+
+    /** Returns the members that run an agent. These members have tunnels to each other. */
+    public List<Member> agents() {
+        return gateways == null
+                ? members
+                : members.stream().filter(member -> !member.isDevice()).toList();
+    }
+
+    /** Returns the WireGuard clients that run no agent (devices). They are reached through gateway nodes. */
+    public List<Member> devices() {
+        return gateways == null
+                ? List.of()
+                : members.stream().filter(Member::isDevice).toList();
+    }
+
+    /** Returns whether the access policy lets {@code source} reach at least one port of {@code to}. */
+    public boolean allowsAnyPort(TrafficSourceOrDestination source, Member to) {
+        TrafficSourceOrDestination target = to.flowEndpoint();
+        return rules == null
+                || rules.stream().anyMatch(rule -> source.matches(rule.from()) && target.matches(rule.to()));
+    }
+
+    public boolean isHubAndSpoke() {
+        return topology == Topology.HUB;
+    }
+
+    /** Returns whether a member has tunnels only to the hubs. */
+    public boolean isSpoke(Member member) {
+        return isHubAndSpoke() && !member.isHub();
+    }
+
+    public DnsSettings dnsOrDefault() {
+        return dns == null ? DnsSettings.DEFAULT : dns;
+    }
+
+    public boolean isRotating() {
+        return members.stream().anyMatch(member -> member.rotation() != null);
+    }
+
+    /** Returns the version number of the oldest trusted netmap signing key. */
+    public int minSignerGeneration() {
+        return oldestSigner == null ? 1 : oldestSigner;
+    }
+
+    /**
+     * A node's entry in the netmap.
+     *
+     * @param addresses see {@link Node#usableAddresses()}
+     * @param joined the join time, with millisecond precision; the newer node of a pair initiates the handshake
+     * @param api the REST API address of a manager
+     * @param hub whether the node was explicitly made a hub or not; null for its role's default
+     * @param routes the subnets currently routed to the node; null if there are none
+     * @param tags the node's tags that the access policy references; null if there are none
+     * @param gateway a device's current gateway, or a gateway's own ID; null for other nodes
+     */
+    public record Member(
+            NodeId id,
+            NodeName name,
+            NodeRole role,
+            List<Address> addresses,
+            NodePublicKeys keys,
+            NodeEndpoints endpoints,
+            Instant joined,
+            @Nullable String api,
+            @Nullable KeyRotation rotation,
+            @Nullable Boolean hub,
+            @Nullable List<Prefix> routes,
+            @Nullable SortedSet<String> tags,
+            @Nullable NodeId gateway) {
+        public Member {
+            Objects.requireNonNull(id);
+            Objects.requireNonNull(name);
+            Objects.requireNonNull(role);
+            addresses = List.copyOf(addresses);
+            Objects.requireNonNull(keys);
+            Objects.requireNonNull(endpoints);
+            Objects.requireNonNull(joined);
+            routes = routes == null ? null : List.copyOf(routes);
+        }
+
+        public Member(
+                NodeId id,
+                NodeName name,
+                NodeRole role,
+                List<Address> addresses,
+                NodePublicKeys keys,
+                NodeEndpoints endpoints,
+                Instant joined,
+                @Nullable String api,
+                @Nullable KeyRotation rotation,
+                @Nullable Boolean hub,
+                @Nullable List<Prefix> routes) {
+            this(id, name, role, addresses, keys, endpoints, joined, api, rotation, hub, routes, null, null);
+        }
+
+        public Member(
+                NodeId id,
+                NodeName name,
+                NodeRole role,
+                List<Address> addresses,
+                NodePublicKeys keys,
+                NodeEndpoints endpoints,
+                Instant joined,
+                @Nullable String api,
+                @Nullable KeyRotation rotation) {
+            this(id, name, role, addresses, keys, endpoints, joined, api, rotation, null, null);
+        }
+
+        static Member of(Node node, Set<String> policyTags) {
+            @Nullable SortedSet<String> tags = null;
+            if (!Collections.disjoint(node.tags(), policyTags)) {
+                tags = new TreeSet<>(node.tags());
+                tags.retainAll(policyTags);
+            }
+            List<Prefix> routes = node.routing().activeRoutes();
+            return new Member(
+                    node.id(),
+                    node.name(),
+                    node.role(),
+                    node.usableAddresses(),
+                    node.keys(),
+                    node.endpoints(),
+                    node.joined().truncatedTo(ChronoUnit.MILLIS),
+                    node.services() == null ? null : node.services().api(),
+                    node.rotation(),
+                    node.routing().isBypassed() ? Boolean.FALSE : node.routing().hub(),
+                    routes.isEmpty() ? null : routes,
+                    tags,
+                    node.routing().gateway());
+        }
+
+        public boolean isDevice() {
+            return role == NodeRole.DEVICE;
+        }
+
+        /**
+         * Returns whether this member is a peer with no forwarding role. Other nodes need only a WireGuard peer entry
+         * for it: no routes, rules or changes to other peers.
+         */
+        public boolean isPlainPeer() {
+            return role == NodeRole.PEER && !isHub() && routes == null;
+        }
+
+        /**
+         * Returns whether agentless WireGuard clients (devices) connect through this member. Mirrors {@link
+         * Node#isGateway()}.
+         */
+        public boolean isGateway() {
+            return id.equals(gateway) && isHub();
+        }
+
+        /** Returns this member's overlay addresses and subnet routes. */
+        public List<Prefix> prefixes() {
+            return Stream.concat(addresses.stream().map(Address::toPrefix), subnetRoutes().stream())
+                    .toList();
+        }
+
+        /** Returns the subnets currently routed to this member. */
+        public List<Prefix> subnetRoutes() {
+            return routes == null ? List.of() : routes;
+        }
+
+        /** Returns this member with only the matching subnet routes. */
+        Member filterRoutes(Predicate<Prefix> predicate) {
+            List<Prefix> kept = subnetRoutes().stream().filter(predicate).toList();
+            return kept.equals(subnetRoutes())
+                    ? this
+                    : new Member(
+                            id,
+                            name,
+                            role,
+                            addresses,
+                            keys,
+                            endpoints,
+                            joined,
+                            api,
+                            rotation,
+                            hub,
+                            kept.isEmpty() ? null : kept,
+                            tags,
+                            gateway);
+        }
+
+        public Member withPorts(int mainPort, int sparePort) {
+            var moved = new NodeEndpoints(endpoints.addresses(), mainPort, sparePort);
+            return new Member(
+                    id, name, role, addresses, keys, moved, joined, api, rotation, hub, routes, tags, gateway);
+        }
+
+        private boolean belongsToTenant() {
+            return tags != null && tags.stream().anyMatch(tag -> tag.startsWith(ClusterServices.TENANT_TAG_PREFIX));
+        }
+
+        private boolean isInfrastructure() {
+            return isHub() || role == NodeRole.MGMT;
+        }
+
+        /** Returns the port of a manager's REST API, which the access policy always allows; empty for other nodes. */
+        public Optional<PortRange> apiPort() {
+            return Optional.ofNullable(api)
+                    .map(text -> PortRange.parse("tcp/" + text.substring(text.lastIndexOf(':') + 1)));
+        }
+
+        /** Returns the attributes of this member that the selectors of the access policy match. */
+        public TrafficSourceOrDestination flowEndpoint() {
+            return TrafficSourceOrDestination.of(name, role, tags == null ? Set.of() : tags, addresses);
+        }
+
+        /** Returns whether this member forwards traffic between other nodes. Mirrors {@link Node#isHub()}. */
+        public boolean isHub() {
+            return !endpoints.addresses().isEmpty() && (hub == null ? role == NodeRole.MGMT : hub);
+        }
+
+        /**
+         * Returns whether this member is reached through the secondary WireGuard interface. That (spare) interface
+         * carries traffic during a key rotation.
+         */
+        public boolean isOnSpare() {
+            return rotation != null && rotation.isOnSpare();
+        }
+
+        /**
+         * Returns whether this member's key rotation currently uses a second WireGuard interface. Its peers then need
+         * their own second (spare) interface.
+         */
+        public boolean usesSpare() {
+            return rotation != null && rotation.usesSpare();
+        }
+
+        /** Returns whether another member equals this one, apart from its keys and the state of their rotation. */
+        public boolean equalsIgnoringKeys(Member other) {
+            return other.equals(new Member(
+                    id,
+                    name,
+                    role,
+                    addresses,
+                    other.keys,
+                    endpoints,
+                    joined,
+                    api,
+                    other.rotation,
+                    hub,
+                    routes,
+                    tags,
+                    gateway));
+        }
+
+        /** Returns whether this member's key rotation waits for its peers to move to another interface. */
+        public boolean isMoving() {
+            return rotation != null
+                    && (rotation.phase() == KeyRotation.Phase.MOVE_OUT
+                            || rotation.phase() == KeyRotation.Phase.MOVE_BACK);
+        }
+
+        /**
+         * Returns whether this member is setting up its spare interface. It does so before its peers learn the key, so
+         * that their first handshake succeeds.
+         */
+        public boolean preparesSpare() {
+            return rotation != null
+                    && (rotation.phase() == KeyRotation.Phase.REKEY_SPARE
+                            || rotation.phase() == KeyRotation.Phase.READY);
+        }
+    }
+
+    /** Builds the netmap that all mesh nodes receive. Empty before bootstrap. Spokes get their own netmap. */
+    public static Optional<Netmap> of(FabricStateView view) {
+        return view.cluster().map(cluster -> {
+            Set<String> policyTags = policyTags(cluster);
+            Stream<Node> active = view.nodes().stream().filter(Node::isActive);
+            return of(
+                    cluster,
+                    view,
+                    active.map(node -> Member.of(node, policyTags)).toList());
+        });
+    }
+
+    /** Returns the node tags that the access policy references. Netmaps omit all other tags. */
+    static Set<String> policyTags(Cluster cluster) {
+        return cluster.accessPolicy().stream()
+                .flatMap(policy -> policy.expandedRules().stream())
+                .flatMap(rule -> Stream.concat(rule.from().stream(), rule.to().stream()))
+                .filter(selector -> selector.kind() == PolicySelector.Kind.TAG)
+                .map(PolicySelector::value)
+                .collect(Collectors.toUnmodifiableSet());
+    }
+
+    static Netmap of(Cluster cluster, FabricStateView view, List<Member> members) {
+        int oldest = view.signingKeyGenerations(SigningKeyType.CONFIG).oldest();
+        Topology topology = cluster.meshSettings().topology();
+        return new Netmap(
+                cluster.id(),
+                cluster.epoch(),
+                view.revision(),
+                DEFAULT_MTU,
+                cluster.pools(),
+                members,
+                oldest == 1 ? null : oldest,
+                view.signingKeyGenerations(SigningKeyType.AUTHORITY).newest() == 1 ? null : caCertificates(view),
+                topology == Topology.MESH ? null : topology,
+                null,
+                cluster.accessPolicy().map(AccessPolicy::expandedRules).orElse(null),
+                cluster.dns().equals(DnsSettings.DEFAULT) ? null : cluster.dns(),
+                cluster.gateways(),
+                null);
+    }
+
+    /**
+     * Returns the cluster's CA certificates, the active one first. Throws {@link CryptoException} if one is missing.
+     */
+    public static List<CaCertificate> caCertificates(FabricStateView view) {
+        Cluster cluster = view.cluster().orElseThrow(() -> new CryptoException("cluster is not bootstrapped yet"));
+        SigningKeyVersions keys = view.signingKeyGenerations(SigningKeyType.AUTHORITY);
+        CaCertificate oldest = new CaCertificate(keys.oldest(), cluster.caCertificate(), null);
+        if (keys.isStable()) {
+            return List.of(oldest);
+        }
+        CaCertificate next = new CaCertificate(
+                keys.newest(),
+                certificate(view, SigningKeyNames.keyName(SigningKeyType.AUTHORITY, keys.newest())),
+                certificate(view, SigningKeyNames.crossCertificateName(keys.newest())));
+        return keys.used() == keys.newest() ? List.of(next, oldest) : List.of(oldest, next);
+    }
+
+    private static Bytes certificate(FabricStateView view, String name) {
+        return view.publicKey(name)
+                .orElseThrow(() -> new CryptoException("CA certificate '" + name + "' not found in the cluster state"));
+    }
+
+    public StateVersion stateVersion() {
+        return new StateVersion(epoch, revision);
+    }
+
+    /** Returns a copy of this netmap without the members and revision. What remains rarely changes. */
+    public Netmap header() {
+        return with(Revision.ZERO, List.of());
+    }
+
+    /** Returns the {@link #header} without the access policy. */
+    public Netmap headerWithoutRules() {
+        return new Netmap(
+                cluster,
+                epoch,
+                Revision.ZERO,
+                mtu,
+                pools,
+                List.of(),
+                oldestSigner,
+                authorities,
+                topology,
+                spoke,
+                null,
+                dns,
+                gateways,
+                minFeatureLevel);
+    }
+
+    /**
+     * Returns a copy with only the security-critical fields. These are the cluster, recipient and trusted keys, which a
+     * delta must not change.
+     */
+    Netmap trustFields() {
+        SpokeConfig receiverOnly = spoke == null ? null : new SpokeConfig(spoke.receiver(), List.of());
+        return new Netmap(
+                cluster, epoch, Revision.ZERO, 0, List.of(), List.of(), oldestSigner, authorities, null, receiverOnly);
+    }
+
+    Netmap with(Revision newRevision, List<Member> newMembers) {
+        return with(newRevision, newMembers, spoke);
+    }
+
+    Netmap with(Revision newRevision, List<Member> newMembers, @Nullable SpokeConfig newSpoke) {
+        return new Netmap(
+                cluster,
+                epoch,
+                newRevision,
+                mtu,
+                pools,
+                newMembers,
+                oldestSigner,
+                authorities,
+                topology,
+                newSpoke,
+                newSpoke == null ? rules : null,
+                dns,
+                gateways,
+                minFeatureLevel);
+    }
+
+    /** Returns whether a node may use this netmap. False if it was built for another node. */
+    public boolean isFor(NodeId node) {
+        return spoke == null || spoke.receiver().equals(node);
+    }
+
+    /** Returns the subnets that this node reaches through a hub. This node has no tunnel to their routers. */
+    public List<Prefix> routesViaHubs() {
+        return spoke == null ? List.of() : spoke.routes();
+    }
+
+    public Optional<Member> member(NodeId id) {
+        for (Member member : members) {
+            if (member.id().equals(id)) {
+                return Optional.of(member);
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Returns the pools that contain addresses of the gateways or of devices, but none of an agent. */
+    public List<Prefix> importedPools() {
+        if (gateways == null) {
+            return List.of();
+        }
+        List<Address> shared = gateways.addresses();
+        return pools.stream()
+                .filter(pool -> !hasAddressIn(agents(), pool))
+                .filter(pool -> shared.stream().anyMatch(pool::contains) || hasAddressIn(devices(), pool))
+                .toList();
+    }
+
+    private static boolean hasAddressIn(List<Member> members, Prefix pool) {
+        return members.stream().anyMatch(member -> member.addresses().stream().anyMatch(pool::contains));
+    }
+
+    /** Returns a copy without the devices, the {@link #importedPools} and the addresses of the gateways. */
+    public Netmap withoutImportedServer() {
+        List<Prefix> remaining = new ArrayList<>(pools);
+        remaining.removeAll(importedPools());
+        return new Netmap(
+                cluster,
+                epoch,
+                revision,
+                mtu,
+                remaining,
+                agents(),
+                oldestSigner,
+                authorities,
+                topology,
+                spoke,
+                rules,
+                dns,
+                gateways == null
+                        ? null
+                        : new GatewaySettings(gateways.key(), gateways.host(), gateways.port(), List.of()),
+                minFeatureLevel);
+    }
+
+    public Netmap filterMembers(Predicate<Member> predicate) {
+        return with(revision, members.stream().filter(predicate).toList());
+    }
+
+    /** Returns the {@code HOST:PORT} of every manager's REST API. */
+    public List<String> managerApis() {
+        return members.stream().map(Member::api).filter(Objects::nonNull).toList();
+    }
+
+    /** Returns the {@code HOST:PORT} of the managers and gateways. These must be reachable without the overlay. */
+    public List<String> underlayEndpoints() {
+        return Stream.concat(managerApis().stream(), Stream.ofNullable(gateways).map(GatewaySettings::endpoint))
+                .toList();
+    }
+
+    /**
+     * Returns whether an address is the overlay address of a member or of the gateways. Other addresses in the pools
+     * do not count, because a node may have moved to a network that overlaps a pool.
+     */
+    public boolean isOverlayAddress(Address address) {
+        return pools.stream().anyMatch(pool -> pool.contains(address))
+                && ((gateways != null && gateways.addresses().contains(address))
+                        || members.stream()
+                                .anyMatch(member -> member.addresses().contains(address)));
+    }
+
+    /** Returns each manager's overlay address and API port as {@code HOST:PORT}. It may not listen there. */
+    public List<String> managerOverlayApis() {
+        return members.stream()
+                .filter(member -> member.api() != null && !member.addresses().isEmpty())
+                .map(member -> {
+                    String api = String.valueOf(member.api());
+                    int port = Integer.parseInt(api.substring(api.lastIndexOf(':') + 1));
+                    return new Endpoint(member.addresses().get(0), port).toString();
+                })
+                .toList();
+    }
+
+    /** Returns whether another netmap equals this one, ignoring the revision. */
+    public boolean contentEquals(Netmap other) {
+        return header().equals(other.header()) && members.equals(other.members);
+    }
+}

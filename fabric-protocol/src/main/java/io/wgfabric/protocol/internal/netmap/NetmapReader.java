@@ -1,0 +1,44 @@
+package io.wgfabric.protocol.internal.netmap;
+
+import io.wgfabric.protocol.internal.codec.Json;
+import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
+import java.util.List;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * Parses netmaps and deltas, which a later release may have written.
+ *
+ * <p>A netmap whose {@link Netmap#minFeatureLevel} is unsupported may have rules that this build cannot parse.
+ * Rejecting it would leave the previous netmap active, with its wider policy and its removed peers. It is therefore
+ * read without its policy and DNS settings.
+ */
+final class NetmapReader {
+    private NetmapReader() {}
+
+    static Netmap readNetmap(byte[] json) {
+        return read(json, Netmap.class, "");
+    }
+
+    static NetmapDelta readDelta(byte[] json) {
+        return read(json, NetmapDelta.class, "/header");
+    }
+
+    private static <T> T read(byte[] json, Class<T> type, String headerPointer) {
+        try {
+            return JsonRecordCodec.readTolerant(json, type);
+        } catch (JacksonException e) {
+            JsonNode document = Json.mapper().readTree(json);
+            if (!(document.at(headerPointer) instanceof ObjectNode header)
+                    || !Netmap.isUnsupported(header.path("minFeatureLevel").asInt(0))) {
+                throw e;
+            }
+            header.remove(List.of("rules", "dns"));
+            if (header.path("spoke") instanceof ObjectNode spoke) {
+                spoke.remove("filter");
+            }
+            return JsonRecordCodec.readTolerant(Json.mapper().writeValueAsBytes(document), type);
+        }
+    }
+}

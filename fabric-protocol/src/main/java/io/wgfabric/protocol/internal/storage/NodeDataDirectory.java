@@ -1,0 +1,115 @@
+package io.wgfabric.protocol.internal.storage;
+
+import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import tools.jackson.core.JacksonException;
+
+/** The directory that holds a node's files. Only its owner can read it, and each write is atomic. */
+public record NodeDataDirectory(Path path, SecretFileCipher cipher) {
+    private static final Logger LOGGER = System.getLogger(NodeDataDirectory.class.getName());
+
+    private static final List<NodeDataFileName> SECRET_FILES = List.of(
+            NodeDataFileName.WIREGUARD_KEYS,
+            NodeDataFileName.PRESHARED_KEYS,
+            NodeDataFileName.GATEWAY_KEYS,
+            NodeDataFileName.TLS_KEY);
+
+    public NodeDataDirectory(Path path) {
+        this(path, SecretFileCipher.withoutKey(path));
+    }
+
+    public void create() throws IOException {
+        AtomicFiles.createDirectory(path);
+    }
+
+    public Path resolve(NodeDataFileName file) {
+        return file.in(path);
+    }
+
+    public boolean exists(NodeDataFileName file) {
+        return Files.exists(resolve(file));
+    }
+
+    /** Returns the files that contain private or pre-shared keys. Some of them may not exist. */
+    public List<Path> secretFiles() {
+        return SECRET_FILES.stream().map(this::resolve).toList();
+    }
+
+    public byte[] readBytes(NodeDataFileName file) throws IOException {
+        return SECRET_FILES.contains(file) ? cipher.read(resolve(file)) : Files.readAllBytes(resolve(file));
+    }
+
+    public <T> T read(NodeDataFileName file, Class<T> type) throws IOException {
+        return decode(file, readBytes(file), type);
+    }
+
+    public <T> Optional<T> readIfExists(NodeDataFileName file, Class<T> type) throws IOException {
+        try {
+            return Optional.of(read(file, type));
+        } catch (NoSuchFileException e) {
+            return Optional.empty();
+        }
+    }
+
+    <T> T decode(NodeDataFileName file, byte[] bytes, Class<T> type) throws IOException {
+        try {
+            return JsonRecordCodec.read(bytes, type);
+        } catch (JacksonException e) {
+            throw corruptFile(file, e);
+        }
+    }
+
+    public void writeBytes(NodeDataFileName file, byte[] bytes) throws IOException {
+        if (SECRET_FILES.contains(file)) {
+            cipher.write(resolve(file), bytes);
+        } else {
+            AtomicFiles.write(resolve(file), bytes, resolve(NodeDataFileName.IDENTITY));
+        }
+    }
+
+    public void write(NodeDataFileName file, Object value) throws IOException {
+        writeBytes(file, JsonRecordCodec.write(value));
+    }
+
+    public void delete(NodeDataFileName file) throws IOException {
+        Files.deleteIfExists(resolve(file));
+    }
+
+    /** Deletes all of the node's files and keeps the directory. */
+    public void clear() throws IOException {
+        for (NodeDataFileName file : NodeDataFileName.values()) {
+            delete(file);
+        }
+    }
+
+    /** Deletes all of the node's files, and then the directory if it is empty and not a mount point or symbolic link. */
+    public void erase() throws IOException {
+        clear();
+        try (var remaining = Files.list(path)) {
+            if (remaining.findAny().isPresent() || Files.isSymbolicLink(path)) {
+                return;
+            }
+        } catch (NoSuchFileException e) {
+            return;
+        }
+        try {
+            Files.delete(path);
+        } catch (FileSystemException e) {
+            LOGGER.log(Level.DEBUG, "Cannot delete the empty data directory: {0}", e.getMessage());
+        }
+    }
+
+    public IOException corruptFile(NodeDataFileName file, Exception cause) {
+        return new IOException(
+                resolve(file) + " is corrupt; restore it from a backup, or delete the data directory and join again",
+                cause);
+    }
+}

@@ -1,0 +1,47 @@
+package io.wgfabric.protocol.internal.storage;
+
+import java.nio.file.Path;
+
+/**
+ * The files in a {@link NodeDataDirectory}, in the order in which they are deleted. Those that mark the node as joined
+ * or joining come first, because without them the others are ignored.
+ */
+public enum NodeDataFileName {
+    IDENTITY("node.json"),
+    COMMAND_SOCKET("command.sock"),
+    KEY_SOCKET("key.sock"),
+    STATUS_SOCKET("status.sock"),
+    PENDING_JOIN("joining.json"),
+    PRESHARED_KEYS("preshared.json"),
+    GATEWAY_KEYS("gateway.json"),
+    NETMAP("netmap.jws"),
+    LATEST_VERSION("seen.json"),
+    TLS_KEY("tls.key"),
+    TLS_PUBLIC_KEY("tls.pub"),
+    TLS_CERTIFICATE("tls.crt"),
+    TRUST_BUNDLE("authorities.json"),
+    EXIT_NODE("exit.json"),
+    FORWARDING("forwarding.json"),
+    ADVERTISED_ROUTES("offered.json"),
+    ROUTES_WITHOUT_SNAT("no-snat.json"),
+    DECLINED_ROUTES("declined.json"),
+    DNS("names.json"),
+    USERSPACE("userspace.json"),
+    LISTENERS("listeners.json"),
+    QUARANTINE("outside.json"),
+    FILTER_ERROR("filter-error.json"),
+    PATHS("paths.json"),
+    FORMAT("format.json"),
+    /** Written first and deleted last, so it shows that the other files are a node's. */
+    WIREGUARD_KEYS("wireguard.json");
+
+    private final String fileName;
+
+    NodeDataFileName(String fileName) {
+        this.fileName = fileName;
+    }
+
+    public Path in(Path directory) {
+        return directory.resolve(fileName);
+    }
+}

@@ -1,0 +1,129 @@
+package io.wgfabric.protocol.internal.udp;
+
+import io.netty.channel.EventLoop;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.epoll.Epoll;
+import io.netty.channel.epoll.EpollIoHandler;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import io.wgfabric.protocol.internal.system.SchedulingDelay;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One thread that serves {@link UdpSocket}s and timers. State that only its callbacks touch needs no locks. Thread-safe.
+ *
+ * <p>It uses Netty's native epoll transport where that loads, because the JDK's sockets take one system call per
+ * datagram. Elsewhere it falls back to those.
+ */
+public final class UdpEventLoop implements Executor, AutoCloseable {
+    private static final Logger LOGGER = System.getLogger(UdpEventLoop.class.getName());
+
+    private static final long CLOSE_TIMEOUT_SECONDS = 2;
+
+    private final boolean isNative = Epoll.isAvailable();
+    private final MultiThreadIoEventLoopGroup group;
+    private final EventLoop loop;
+
+    /** When the scheduling delay was last sampled. Confined to the loop. */
+    private long sampledAt = nowMillis();
+
+    public UdpEventLoop(String threadName) {
+        group = new MultiThreadIoEventLoopGroup(
+                1,
+                new DefaultThreadFactory(threadName, true, Thread.NORM_PRIORITY),
+                isNative ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
+        loop = group.next();
+    }
+
+    /** Returns the time on a monotonic clock. */
+    public static long nowMillis() {
+        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
+    }
+
+    boolean isNative() {
+        return isNative;
+    }
+
+    EventLoop netty() {
+        return loop;
+    }
+
+    /** Runs a task on the loop. Does nothing once the loop is closed. */
+    @Override
+    public void execute(Runnable task) {
+        try {
+            loop.execute(task);
+        } catch (RejectedExecutionException e) {
+            LOGGER.log(Level.DEBUG, "Discarding a task: the event loop is closed");
+        }
+    }
+
+    /**
+     * Runs a task on the loop and waits for its result. Must not be called from the loop.
+     *
+     * @throws RejectedExecutionException if the loop is closed
+     */
+    public <T> T call(Callable<T> task) {
+        return loop.submit(task).syncUninterruptibly().getNow();
+    }
+
+    /** Returns a timer that runs the task on the loop. */
+    public Timer newTimer(Runnable task) {
+        return new Timer(task);
+    }
+
+    /** Closes all sockets and stops the thread. */
+    @Override
+    public void close() {
+        group.shutdownGracefully(0, CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .awaitUninterruptibly(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    }
+
+    /** A one-shot timer that can be rescheduled. Confined to the loop. */
+    public final class Timer {
+        private final Runnable task;
+        private @Nullable Future<?> pending;
+        private long dueAt;
+
+        private Timer(Runnable task) {
+            this.task = task;
+        }
+
+        /** Runs the task after the delay, instead of at any time scheduled before. */
+        public void schedule(long delayMillis) {
+            cancel();
+            if (!loop.isShuttingDown()) {
+                dueAt = nowMillis() + Math.max(0, delayMillis);
+                pending = loop.schedule(this::run, delayMillis, TimeUnit.MILLISECONDS);
+            }
+        }
+
+        public void cancel() {
+            if (pending != null) {
+                pending.cancel(false);
+                pending = null;
+            }
+        }
+
+        private void run() {
+            // One pause delays many timers, but counts once.
+            if (dueAt > sampledAt) {
+                sampledAt = nowMillis();
+                SchedulingDelay.PROCESS.record(sampledAt - dueAt);
+            }
+            pending = null;
+            try {
+                task.run();
+            } catch (RuntimeException e) {
+                LOGGER.log(Level.ERROR, "A timer task failed", e);
+            }
+        }
+    }
+}

@@ -1,0 +1,337 @@
+package io.wgfabric.protocol.internal.wire;
+
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.TunnelStatus;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A node's periodic liveness and status report, the body of {@code POST /v1/heartbeat}.
+ *
+ * @param epoch the epoch of the node's netmap, to which both revisions belong
+ * @param applied the latest netmap revision that the node has applied
+ * @param settled the latest revision at which every tunnel was on the correct interface slot
+ * @param version the agent's version
+ * @param backend the WireGuard implementation, and its version if known
+ * @param peers the number of peers with a handshake in the last three minutes
+ * @param traffic the totals over all tunnels; null if the node has no tunnels
+ * @param authority the generation of the CA that issued the node's certificate; null if not reported
+ * @param digest the digest of the applied netmap, equal on all nodes with that netmap; null if not reported
+ * @param refused the number of netmaps rejected since the agent started; null if not reported
+ * @param awaits the peers whose pending handshakes are all that prevents convergence on the applied revision; null or
+ *     empty if something else prevents it or there are more than {@link #MAX_AWAITED}
+ * @param pairs reports on the tunnels that are not idle; null if not reported. A node that connects on demand lists all
+ *     of them, or else {@link #MAX_PAIRS} that are consecutive in the cyclic order of peer IDs
+ * @param open why the node has no packet filter; null if it has one
+ * @param carrying the state of forwarded subnets and devices; null unless a manager requested it with
+ *     {@link HeartbeatResponse#duty}
+ * @param exitSubnets the public subnets of an exit node's host, which are not reachable through it as part of the
+ *     internet; null unless the node is an exit node
+ * @param onDemand true if the node connects on demand. The manager sets it from the request's query
+ * @param failure why the node cannot pass traffic; null if it can
+ * @param declinedRoutes the ranges in which the node declines subnet routes; null if there are none
+ */
+@SentByAgent
+public record Heartbeat(
+        long epoch,
+        Revision applied,
+        Revision settled,
+        String version,
+        String backend,
+        int peers,
+        @Nullable TrafficStats traffic,
+        @Nullable Integer authority,
+        @Nullable Bytes digest,
+        @Nullable Long refused,
+        @Nullable List<NodeId> awaits,
+        @Nullable List<TunnelStatus> pairs,
+        @Nullable String open,
+        @Nullable ForwardingReport carrying,
+        @Nullable List<Prefix> exitSubnets,
+        @Nullable Boolean onDemand,
+        @Nullable String failure,
+        @Nullable List<Prefix> declinedRoutes) {
+    /**
+     * The HTTP header that carries the unique ID of a running agent process. Each process chooses its own ID, which
+     * lets managers detect cloned hosts.
+     */
+    public static final String PROGRAM_HEADER = "Fabric-Program";
+
+    /** The {@link #backend} value of a node without a WireGuard interface. */
+    public static final String NO_TUNNEL = "none";
+
+    /** The start of the {@link #tunnelDownReason} for a {@link #failure}. */
+    public static final String FAILURE_PREFIX = "cannot pass traffic: ";
+
+    /** The start of the {@link #tunnelDownReason} for a missing packet filter. */
+    public static final String TUNNEL_DOWN_PREFIX = "the tunnel is down because the access policy cannot be enforced: ";
+
+    /** The maximum number of incomplete WireGuard handshakes that one heartbeat reports. */
+    public static final int MAX_AWAITED = 64;
+
+    /** The maximum number of per-tunnel status reports in one heartbeat. */
+    public static final int MAX_PAIRS = 32;
+
+    /** The maximum number of {@link #exitSubnets}. */
+    public static final int MAX_EXIT_SUBNETS = 32;
+
+    private static final int MAX_LENGTH = 64;
+
+    /** The maximum length of {@link #open} and {@link #failure}, in characters. */
+    public static final int MAX_REASON_LENGTH = 256;
+
+    private static final int SHA256_BYTES = 32;
+
+    /**
+     * Traffic statistics aggregated over all of a node's tunnels.
+     *
+     * @param newestHandshakeSeconds the age of the most recent handshake; null if there was none
+     * @param oldestHandshakeSeconds the greatest handshake age among live sessions; null if there are none
+     * @param receivedBytes the bytes received since the WireGuard peer entries were created
+     * @param sentBytes the bytes sent since the WireGuard peer entries were created
+     */
+    public record TrafficStats(
+            @Nullable Long newestHandshakeSeconds,
+            @Nullable Long oldestHandshakeSeconds,
+            long receivedBytes,
+            long sentBytes) {
+        public TrafficStats {
+            if (isNegative(newestHandshakeSeconds)
+                    || isNegative(oldestHandshakeSeconds)
+                    || receivedBytes < 0
+                    || sentBytes < 0) {
+                throw new IllegalArgumentException(
+                        "invalid heartbeat: handshake ages and byte counters must not be negative");
+            }
+        }
+
+        private static boolean isNegative(@Nullable Long value) {
+            return value != null && value < 0;
+        }
+    }
+
+    /**
+     * The status of the subnets and devices for which a node forwards traffic. Sent by gateways, and by subnet routers
+     * that have a standby.
+     *
+     * @param unreachable the node's subnets whose link is down
+     * @param devices at most {@link #MAX_DEVICES} reports: devices with a new handshake first, then the others
+     *     round-robin
+     */
+    public record ForwardingReport(List<Prefix> unreachable, List<AgentlessDeviceStatus> devices) {
+        public static final int MAX_DEVICES = 64;
+
+        public ForwardingReport {
+            unreachable = List.copyOf(unreachable);
+            devices = List.copyOf(devices);
+            if (unreachable.size() > ClusterLimits.MAX_ROUTES || devices.size() > MAX_DEVICES) {
+                throw new IllegalArgumentException("a heartbeat can list at most " + ClusterLimits.MAX_ROUTES
+                        + " unreachable subnets and " + MAX_DEVICES + " agentless WireGuard clients");
+            }
+        }
+    }
+
+    public Heartbeat {
+        Objects.requireNonNull(applied);
+        Objects.requireNonNull(settled);
+        require(digest == null || digest.length() == SHA256_BYTES, "heartbeat field 'digest' must be a SHA-256 hash");
+        require(refused == null || refused >= 0, "heartbeat field 'refused' must not be negative");
+        require(peers >= 0 && epoch >= 0, "heartbeat fields 'peers' and 'epoch' must not be negative");
+        require(
+                version.length() <= MAX_LENGTH && backend.length() <= MAX_LENGTH,
+                "heartbeat fields 'version' and 'backend' must be at most " + MAX_LENGTH + " characters");
+        require(
+                awaits == null || awaits.size() <= MAX_AWAITED,
+                "heartbeat must list at most " + MAX_AWAITED + " pending WireGuard handshakes");
+        require(
+                pairs == null || pairs.size() <= MAX_PAIRS,
+                "heartbeat must contain at most " + MAX_PAIRS + " tunnel status reports");
+        require(
+                open == null || open.length() <= MAX_REASON_LENGTH,
+                "heartbeat field 'open' must be at most " + MAX_REASON_LENGTH + " characters");
+        require(
+                exitSubnets == null || exitSubnets.size() <= MAX_EXIT_SUBNETS,
+                "heartbeat field 'exitSubnets' must list at most " + MAX_EXIT_SUBNETS + " subnets");
+        require(
+                failure == null
+                        || (failure.length() <= MAX_REASON_LENGTH
+                                && failure.chars().noneMatch(Character::isISOControl)),
+                "heartbeat field 'failure' must be at most " + MAX_REASON_LENGTH + " printable characters");
+        require(
+                declinedRoutes == null || declinedRoutes.size() <= ClusterLimits.MAX_ROUTES,
+                "heartbeat field 'declinedRoutes' must list at most " + ClusterLimits.MAX_ROUTES + " ranges");
+        declinedRoutes = declinedRoutes == null ? null : List.copyOf(declinedRoutes);
+        exitSubnets = exitSubnets == null ? null : List.copyOf(exitSubnets);
+        awaits = awaits == null ? null : List.copyOf(awaits);
+        pairs = pairs == null ? null : List.copyOf(pairs);
+    }
+
+    private static void require(boolean condition, String message) {
+        if (!condition) {
+            throw new IllegalArgumentException(message);
+        }
+    }
+
+    public Heartbeat(long epoch, Revision applied, Revision settled, String version, String backend, int peers) {
+        this(epoch, applied, settled, version, backend, peers, null, null);
+    }
+
+    public Heartbeat(
+            long epoch,
+            Revision applied,
+            Revision settled,
+            String version,
+            String backend,
+            int peers,
+            @Nullable TrafficStats traffic,
+            @Nullable Integer authority) {
+        this(epoch, applied, settled, version, backend, peers, traffic, authority, null, null, null, null);
+    }
+
+    public Heartbeat(
+            long epoch,
+            Revision applied,
+            Revision settled,
+            String version,
+            String backend,
+            int peers,
+            @Nullable TrafficStats traffic,
+            @Nullable Integer authority,
+            @Nullable Bytes digest,
+            @Nullable Long refused,
+            @Nullable List<NodeId> awaits,
+            @Nullable List<TunnelStatus> pairs) {
+        this(
+                epoch, applied, settled, version, backend, peers, traffic, authority, digest, refused, awaits, pairs,
+                null, null, null, null, null, null);
+    }
+
+    /** Returns a copy that says whether the node connects on demand. */
+    public Heartbeat withOnDemand(boolean enabled) {
+        return new Heartbeat(
+                epoch,
+                applied,
+                settled,
+                version,
+                backend,
+                peers,
+                traffic,
+                authority,
+                digest,
+                refused,
+                awaits,
+                pairs,
+                open,
+                carrying,
+                exitSubnets,
+                enabled ? true : null,
+                failure,
+                declinedRoutes);
+    }
+
+    /** Returns whether the node reports that all of its tunnels are idle. */
+    public boolean hasOnlyIdlePairs() {
+        return Boolean.TRUE.equals(onDemand) && pairs != null && pairs.isEmpty();
+    }
+
+    /** Returns whether two heartbeats differ at most in the revisions and digest of the netmap. */
+    public boolean equalsIgnoringNetmap(Heartbeat other) {
+        return other.equals(new Heartbeat(
+                epoch,
+                other.applied,
+                other.settled,
+                version,
+                backend,
+                peers,
+                traffic,
+                authority,
+                other.digest,
+                refused,
+                awaits,
+                pairs,
+                open,
+                carrying,
+                exitSubnets,
+                onDemand,
+                failure,
+                declinedRoutes));
+    }
+
+    /** Returns a copy of this heartbeat without the per-tunnel status reports. It still shows an idle node as such. */
+    public Heartbeat withoutPairs() {
+        return pairs == null || hasOnlyIdlePairs()
+                ? this
+                : new Heartbeat(
+                        epoch,
+                        applied,
+                        settled,
+                        version,
+                        backend,
+                        peers,
+                        traffic,
+                        authority,
+                        digest,
+                        refused,
+                        awaits,
+                        null,
+                        open,
+                        carrying,
+                        exitSubnets,
+                        onDemand,
+                        failure,
+                        declinedRoutes);
+    }
+
+    /**
+     * Returns whether the node has applied the given netmap version to all its tunnels. A later version also counts.
+     */
+    public boolean isConvergedAt(StateVersion target) {
+        return !new StateVersion(epoch, settled).isBefore(target);
+    }
+
+    /** Returns whether the node has fully applied the given state version. Tunnels to offline peers are ignored. */
+    public boolean isConvergedAt(StateVersion target, Predicate<NodeId> isOffline) {
+        boolean convergedWithOnline = awaits != null
+                && !awaits.isEmpty()
+                && awaits.stream().allMatch(isOffline)
+                && !new StateVersion(epoch, applied).isBefore(target);
+        return convergedWithOnline || isConvergedAt(target);
+    }
+
+    /** Returns why the node cannot pass traffic although its agent is running, or empty if it can. */
+    public Optional<String> tunnelDownReason() {
+        return open != null && backend.equals(NO_TUNNEL)
+                ? Optional.of(TUNNEL_DOWN_PREFIX + open)
+                : Optional.ofNullable(failure).map(FAILURE_PREFIX::concat);
+    }
+
+    public Heartbeat withoutForwardingReport() {
+        return new Heartbeat(
+                epoch,
+                applied,
+                settled,
+                version,
+                backend,
+                peers,
+                traffic,
+                authority,
+                digest,
+                refused,
+                awaits,
+                pairs,
+                open,
+                null,
+                exitSubnets,
+                onDemand,
+                failure,
+                declinedRoutes);
+    }
+}

@@ -1,0 +1,40 @@
+package io.wgfabric.protocol.internal.wire;
+
+import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.PublicKey;
+import java.util.List;
+import java.util.Objects;
+
+/**
+ * A node's request for the pre-shared keys of its tunnels.
+ *
+ * @param pairs at most {@link ClusterLimits#MAX_PSKS_PER_REQUEST} tunnels
+ */
+@SentByAgent
+public record PresharedKeyRequest(List<PeerPair> pairs) {
+
+    /**
+     * Identifies a tunnel whose pre-shared key is requested, by the WireGuard public keys of its two ends.
+     *
+     * @param generation the PSK generation, starting at 1
+     * @param own the requesting node's public key
+     * @param node the peer's node ID
+     * @param other the peer's public key
+     */
+    public record PeerPair(int generation, PublicKey own, NodeId node, PublicKey other) {
+        public PeerPair {
+            Objects.requireNonNull(own);
+            Objects.requireNonNull(node);
+            Objects.requireNonNull(other);
+        }
+    }
+
+    public PresharedKeyRequest {
+        pairs = List.copyOf(pairs);
+        if (pairs.size() > ClusterLimits.MAX_PSKS_PER_REQUEST) {
+            throw new IllegalArgumentException("a request for pre-shared keys must list at most "
+                    + ClusterLimits.MAX_PSKS_PER_REQUEST + " pairs of WireGuard keys");
+        }
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.wgfabric.protocol.internal.client;
+
+import org.jspecify.annotations.NullMarked;

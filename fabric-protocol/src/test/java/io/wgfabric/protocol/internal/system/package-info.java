@@ -1,0 +1,4 @@
+@NullMarked
+package io.wgfabric.protocol.internal.system;
+
+import org.jspecify.annotations.NullMarked;
