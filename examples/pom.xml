@@ -39,6 +39,12 @@
       <groupId>io.wgfabric</groupId>
       <artifactId>fabric-manager</artifactId>
     </dependency>
+    <!-- Only for managers that call tunnel(). -->
+    <dependency>
+      <groupId>io.wgfabric</groupId>
+      <artifactId>fabric-agent</artifactId>
+      <scope>runtime</scope>
+    </dependency>
     <dependency>
       <groupId>io.wgfabric</groupId>
       <artifactId>javalin-adapter</artifactId>

@@ -26,6 +26,7 @@
     <dependency>
       <groupId>io.wgfabric</groupId>
       <artifactId>fabric-agent</artifactId>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>com.nimbusds</groupId>

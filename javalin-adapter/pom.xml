@@ -25,6 +25,11 @@
       <artifactId>fabric-manager</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.wgfabric</groupId>
+      <artifactId>fabric-agent</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>io.javalin</groupId>
       <artifactId>javalin</artifactId>
     </dependency>

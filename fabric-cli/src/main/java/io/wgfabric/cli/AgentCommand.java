@@ -3,8 +3,7 @@ package io.wgfabric.cli;
 import static java.util.stream.Collectors.joining;
 
 import io.wgfabric.agent.internal.Agent;
-import io.wgfabric.agent.internal.JoinClient;
-import io.wgfabric.agent.internal.LocalNodeStore;
+import io.wgfabric.agent.internal.HostAgentLauncher;
 import io.wgfabric.agent.internal.system.DefaultNodeName;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
@@ -15,6 +14,8 @@ import io.wgfabric.cli.support.FastArgParser;
 import io.wgfabric.cli.support.ManagerAddressOption;
 import io.wgfabric.cli.userspace.UserspaceDaemon;
 import io.wgfabric.cli.userspace.UserspaceOptions;
+import io.wgfabric.protocol.internal.node.JoinClient;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
 import io.wgfabric.protocol.internal.system.SchedulingDelay;
@@ -217,7 +218,7 @@ abstract class AgentCommand implements Callable<Integer> {
                     managers);
             JoinResponse response;
             try {
-                response = JoinClient.join(store, options, nodeOptions::progress);
+                response = JoinClient.join(store, options, new HostAgentLauncher(), nodeOptions::progress);
             } catch (NetworkConfigException e) {
                 // A userspace peer could not bind an occupied port either.
                 throw e.getCause() instanceof SocketException

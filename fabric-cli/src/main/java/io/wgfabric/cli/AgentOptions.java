@@ -2,8 +2,8 @@ package io.wgfabric.cli;
 
 import io.wgfabric.agent.internal.Agent;
 import io.wgfabric.agent.internal.ClusterLeaveClient;
-import io.wgfabric.agent.internal.LocalNodeStore;
 import io.wgfabric.cli.support.FastArgParser;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.PrintWriter;

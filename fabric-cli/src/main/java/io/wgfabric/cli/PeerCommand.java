@@ -5,8 +5,8 @@ import static io.wgfabric.cli.output.TableCellFormatter.bytes;
 
 import io.wgfabric.agent.internal.ClusterLeaveClient;
 import io.wgfabric.agent.internal.ExitNodeSelector;
+import io.wgfabric.agent.internal.HostSettingsStore;
 import io.wgfabric.agent.internal.LocalNodeStatus;
-import io.wgfabric.agent.internal.LocalNodeStore;
 import io.wgfabric.agent.internal.NodeClientFactory;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
@@ -23,6 +23,7 @@ import io.wgfabric.cli.support.PeerDataDirectory;
 import io.wgfabric.cli.userspace.NodeStatusClient;
 import io.wgfabric.manager.internal.storage.DataDirectory;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import io.wgfabric.protocol.internal.wire.ApiRequests;
 import java.io.IOException;
@@ -349,7 +350,7 @@ final class PeerCommand {
                     .toList();
             List<String> advertised = new ArrayList<>(subnets);
             if (hub) {
-                LocalNodeStatus.netmap(store, identity).pools().forEach(pool -> advertised.add(pool.toString()));
+                store.netmap().pools().forEach(pool -> advertised.add(pool.toString()));
             }
             if (!withdraw && !advertised.isEmpty()) {
                 requireApprovedRoutesRetained(store, identity, advertised);
@@ -360,8 +361,8 @@ final class PeerCommand {
                     advertised.stream().map(Prefix::parse).toList());
             NodeClientFactory.of(store)
                     .call("PUT", "/v1/nodes/" + identity.node() + "/offered-routes", body, String.class);
-            store.hostSettings().saveRoutesWithoutSnat(withoutSnat);
-            store.hostSettings().saveAdvertisedRoutes(body.networks());
+            new HostSettingsStore(store).saveRoutesWithoutSnat(withoutSnat);
+            new HostSettingsStore(store).saveAdvertisedRoutes(body.networks());
             NodeName name = identity.name();
             if (advertised.isEmpty()) {
                 nodeOptions.println(name + " advertises no routes.");
@@ -384,9 +385,8 @@ final class PeerCommand {
 
         private List<Prefix> routesWithoutSnat(LocalNodeStore store, List<Prefix> subnets) throws IOException {
             if (noSnat == null) {
-                return store.hostSettings().routesWithoutSnat().stream()
-                        .filter(subnets::contains)
-                        .toList();
+                return new HostSettingsStore(store)
+                        .routesWithoutSnat().stream().filter(subnets::contains).toList();
             }
             List<Prefix> selected = parseRoutes(noSnat, subnets);
             for (Prefix route : selected) {
@@ -404,7 +404,8 @@ final class PeerCommand {
          */
         private static void requireApprovedRoutesRetained(
                 LocalNodeStore store, IdentityStore.Identity identity, List<String> advertised) throws IOException {
-            List<String> withdrawn = LocalNodeStatus.netmap(store, identity)
+            List<String> withdrawn = store
+                    .netmap()
                     .member(identity.node())
                     .flatMap(self -> Optional.ofNullable(self.routes()))
                     .orElse(List.of())
@@ -445,7 +446,7 @@ final class PeerCommand {
             List<Prefix> declined = parseRoutes(ranges, List.of(Prefix.parse("0.0.0.0/0"), Prefix.parse("::/0")));
             LocalNodeStore store = nodeOptions.agentStore();
             NodeName name = store.identity().name();
-            store.hostSettings().saveDeclinedRoutes(declined);
+            new HostSettingsStore(store).saveDeclinedRoutes(declined);
             reloadUserspaceNode(store);
             nodeOptions.println(
                     declined.isEmpty()
@@ -517,7 +518,7 @@ final class PeerCommand {
                 throw new IOException("a userspace peer never changes /etc/hosts or the system resolver; let "
                         + "its proxy resolve node names, e.g. with a socks5h:// URL");
             }
-            nodeOptions.store().hostSettings().saveDnsEnabled(setting.equals("on"));
+            new HostSettingsStore(nodeOptions.store()).saveDnsEnabled(setting.equals("on"));
             nodeOptions.println(
                     setting.equals("on")
                             ? "The agent will maintain node names in /etc/hosts."

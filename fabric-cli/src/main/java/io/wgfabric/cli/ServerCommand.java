@@ -22,13 +22,13 @@ import io.wgfabric.cli.support.PassphraseOptions;
 import io.wgfabric.core.TokenIssuer.IssuedToken;
 import io.wgfabric.core.internal.replica.ReplicaDivergedException;
 import io.wgfabric.javalin.http.RestServer;
-import io.wgfabric.manager.internal.server.InProcessAgentLauncher;
 import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
 import io.wgfabric.manager.internal.server.ManagerDependencies;
 import io.wgfabric.manager.internal.server.ManagerServer;
 import io.wgfabric.manager.internal.server.ReplicatedLogFactory;
 import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.protocol.internal.crypto.NativeCryptoInstaller;
+import io.wgfabric.protocol.internal.node.AgentLauncher;
 import io.wgfabric.protocol.internal.wire.TokenInfo;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -80,7 +80,7 @@ final class ServerCommand {
         return new ManagerDependencies(
                 RestServer.FRONTEND,
                 replication,
-                new InProcessAgentLauncher(),
+                AgentLauncher::load,
                 InstantSource.system(),
                 message -> ConsoleLogging.printMessage(err, java.util.logging.Level.INFO, "", message, null));
     }

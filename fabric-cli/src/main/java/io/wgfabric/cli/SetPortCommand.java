@@ -1,7 +1,6 @@
 package io.wgfabric.cli;
 
 import io.wgfabric.agent.internal.LocalNodeStatus;
-import io.wgfabric.agent.internal.LocalNodeStore;
 import io.wgfabric.agent.internal.NodeClientFactory;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.node.GatewaySettings;
@@ -12,6 +11,7 @@ import io.wgfabric.peer.internal.node.UserspaceSettings;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import io.wgfabric.protocol.internal.system.UdpPortAvailabilityChecker;
 import io.wgfabric.protocol.internal.system.WireGuardPorts;
@@ -61,7 +61,7 @@ final class SetPortCommand implements Callable<Integer> {
         if (identity.interfaceName() == null && !identity.runsInUserspace()) {
             throw new IOException("this manager runs without WireGuard (--no-tunnel), so it has no port to change");
         }
-        Netmap netmap = LocalNodeStatus.netmap(store, identity);
+        Netmap netmap = store.netmap();
         Netmap.Member self = netmap.member(identity.node())
                 .orElseThrow(() -> new IOException("this node is not an active member; see 'fabric node list'"));
         requireUsable(ports, netmap, self, heldPorts(store));

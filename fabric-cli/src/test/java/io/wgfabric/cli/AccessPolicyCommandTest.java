@@ -7,12 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.internal.LocalNodeStore;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.manager.internal.server.ClusterTestBase;
 import io.wgfabric.manager.internal.server.ManagerServer;
 import io.wgfabric.manager.internal.server.TestCluster;
 import io.wgfabric.manager.internal.storage.OperatorCredentialFile;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -5,8 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.internal.JoinClient;
-import io.wgfabric.agent.internal.LocalNodeStore;
 import io.wgfabric.agent.internal.NodeClientFactory;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.FabricStateView;
@@ -23,6 +21,8 @@ import io.wgfabric.cli.support.InputFile;
 import io.wgfabric.manager.internal.server.ClusterTestBase;
 import io.wgfabric.manager.internal.server.ManagerServer;
 import io.wgfabric.protocol.internal.codec.Json;
+import io.wgfabric.protocol.internal.node.JoinClient;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.wire.ApiRequests;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.internal.LocalNodeStore;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.cli.doctor.DiagnosticResult;
 import io.wgfabric.cli.doctor.DiagnosticResult.Severity;
@@ -13,6 +12,7 @@ import io.wgfabric.cli.doctor.DoctorCommand;
 import io.wgfabric.manager.internal.server.ClusterTestBase;
 import io.wgfabric.manager.internal.server.ManagerServer;
 import io.wgfabric.manager.internal.server.TestCluster;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import java.nio.file.Files;
 import java.nio.file.Path;

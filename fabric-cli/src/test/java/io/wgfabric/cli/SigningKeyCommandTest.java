@@ -4,11 +4,11 @@ import static io.wgfabric.cli.CapturedCliResult.assertExitCode;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.internal.LocalNodeStore;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.manager.internal.server.ClusterTestBase;
 import io.wgfabric.manager.internal.server.ManagerServer;
 import io.wgfabric.manager.internal.server.TestCluster;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

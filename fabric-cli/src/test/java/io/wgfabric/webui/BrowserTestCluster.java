@@ -1,6 +1,5 @@
 package io.wgfabric.webui;
 
-import io.wgfabric.agent.internal.LocalNodeStore;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
@@ -15,7 +14,6 @@ import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.core.internal.state.InternalCommand;
 import io.wgfabric.javalin.http.RestServer;
-import io.wgfabric.manager.internal.server.AgentLauncher;
 import io.wgfabric.manager.internal.server.ManagerDependencies;
 import io.wgfabric.manager.internal.server.ManagerServer;
 import io.wgfabric.manager.internal.server.ReplicatedLogFactory;
@@ -24,7 +22,8 @@ import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.crypto.OperatorCredential;
 import io.wgfabric.protocol.internal.crypto.PrivateKey;
-import io.wgfabric.protocol.internal.storage.IdentityStore;
+import io.wgfabric.protocol.internal.node.AgentLauncher;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,7 +54,7 @@ final class BrowserTestCluster implements AutoCloseable {
         ManagerDependencies environment = new ManagerDependencies(
                 RestServer.FRONTEND,
                 ReplicatedLogFactory::overTcp,
-                new FakeAgentLauncher(),
+                FakeAgentLauncher::new,
                 InstantSource.system(),
                 line -> {});
         managers.add(ManagerServer.init(root.resolve("m1"), settings("m1"), POOLS, environment));
@@ -87,13 +86,21 @@ final class BrowserTestCluster implements AutoCloseable {
      */
     private final class FakeAgentLauncher implements AgentLauncher {
         @Override
-        public void check(ServerSettings settings) {
-            // No host prerequisites.
-        }
+        public void requireWireGuard(String interfaceName) {}
 
         @Override
-        public RunningAgent start(IdentityStore node, ServerSettings settings) throws IOException {
-            nodes.startHeartbeats(settings.name(), new LocalNodeStore(node));
+        public void requireUsable(String interfaceName, List<Prefix> pools) {}
+
+        @Override
+        public void withdrawNames(String interfaceName, List<String> endpoints) {}
+
+        @Override
+        public void tearDown(LocalNodeStore store) {}
+
+        @Override
+        public RunningAgent start(LocalNodeStore store, String localManager) throws IOException {
+            String name = store.identity().name().text();
+            nodes.startHeartbeats(name, store);
             return new RunningAgent() {
                 @Override
                 public Optional<Endpoint> observedEndpoint(NodeId other) {
@@ -102,7 +109,7 @@ final class BrowserTestCluster implements AutoCloseable {
 
                 @Override
                 public void close() {
-                    nodes.stopHeartbeats(settings.name());
+                    nodes.stopHeartbeats(name);
                 }
             };
         }

@@ -4,7 +4,6 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.internal.LocalNodeStore;
 import io.wgfabric.agent.internal.NodeClientFactory;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.common.NodeId;
@@ -13,6 +12,7 @@ import io.wgfabric.cli.CapturedCliResult;
 import io.wgfabric.manager.internal.server.TestCluster;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import io.wgfabric.protocol.internal.codec.Json;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;

@@ -1,6 +1,5 @@
 package io.wgfabric.webui;
 
-import io.wgfabric.agent.internal.LocalNodeStore;
 import io.wgfabric.agent.internal.NodeClientFactory;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
@@ -9,6 +8,7 @@ import io.wgfabric.manager.internal.server.TestCluster;
 import io.wgfabric.protocol.internal.BuildVersion;
 import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.io.IOException;
 import java.nio.file.Path;

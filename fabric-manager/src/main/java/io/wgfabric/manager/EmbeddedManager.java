@@ -13,7 +13,6 @@ import io.wgfabric.manager.http.RestResponse;
 import io.wgfabric.manager.internal.rest.RestApiDependencies;
 import io.wgfabric.manager.internal.rest.RestService;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetails;
-import io.wgfabric.manager.internal.server.InProcessAgentLauncher;
 import io.wgfabric.manager.internal.server.ManagerDependencies;
 import io.wgfabric.manager.internal.server.ManagerHttpServer;
 import io.wgfabric.manager.internal.server.ManagerServer;
@@ -21,6 +20,7 @@ import io.wgfabric.manager.internal.server.ReplicatedLogFactory;
 import io.wgfabric.manager.internal.storage.DataDirectory;
 import io.wgfabric.manager.internal.storage.HostPort;
 import io.wgfabric.manager.internal.storage.ServerSettings;
+import io.wgfabric.protocol.internal.node.AgentLauncher;
 import io.wgfabric.protocol.internal.relay.StunCodec;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -258,7 +258,7 @@ public final class EmbeddedManager implements AutoCloseable {
         ManagerDependencies environment = new ManagerDependencies(
                 new ApplicationHttpServer(),
                 replication,
-                new InProcessAgentLauncher(),
+                AgentLauncher::load,
                 InstantSource.system(),
                 line -> updateStatus(Phase.STARTING, line));
         long backoffMillis = INITIAL_BACKOFF.toMillis();
@@ -463,8 +463,12 @@ public final class EmbeddedManager implements AutoCloseable {
         /**
          * Enables a WireGuard interface on this manager, so that it acts as a hub and relay for the nodes. Requires
          * {@code CAP_NET_ADMIN}, the same programs as an agent, and UDP ports 51820, 51821 and 3478.
+         *
+         * @throws IllegalStateException if the application lacks the dependency {@code io.wgfabric:fabric-agent}
          */
         public Builder tunnel() {
+            // Fail here, because the start is retried in the background.
+            var unused = AgentLauncher.load();
             tunnel = true;
             return this;
         }

@@ -1,7 +1,6 @@
 package io.wgfabric.peer;
 
 import io.wgfabric.agent.internal.Agent;
-import io.wgfabric.agent.internal.LocalNodeStore;
 import io.wgfabric.agent.internal.system.DefaultNodeName;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
@@ -15,6 +14,7 @@ import io.wgfabric.peer.internal.proxy.OverlaySocketProvider;
 import io.wgfabric.peer.internal.proxy.ProxyServer;
 import io.wgfabric.peer.internal.proxy.SocketProvider;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.system.WireGuardPorts;
 import java.io.Closeable;
 import java.io.IOException;

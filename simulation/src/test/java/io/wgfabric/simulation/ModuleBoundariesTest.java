@@ -98,16 +98,9 @@ final class ModuleBoundariesTest {
     }
 
     @Test
-    void managerUsesAgentStoresOnlyInLaunchers() {
-        noClasses()
-                .that()
-                .resideInAPackage("io.wgfabric.manager..")
-                .and()
-                .haveNameNotMatching(".*\\.(InProcessAgentLauncher|ManagerLauncher)")
-                .should()
-                .dependOnClassesThat()
-                .haveNameMatching("io\\.wgfabric\\.agent\\.(\\w*Store|NetmapCacheFile)")
-                .check(productionClasses);
+    void managerDoesNotDependOnAgent() {
+        assertNoDependency("io.wgfabric.manager..", "io.wgfabric.agent..");
+        assertNoDependency("io.wgfabric.javalin..", "io.wgfabric.agent..");
     }
 
     @Test

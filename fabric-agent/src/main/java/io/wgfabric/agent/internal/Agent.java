@@ -16,6 +16,8 @@ import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.NetmapVerifier;
+import io.wgfabric.protocol.internal.node.AgentLauncher;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
 import io.wgfabric.protocol.internal.wire.CallerResponse;
@@ -41,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * ({@link StatusReporter}), and one connects to peers ({@link io.wgfabric.agent.internal.paths.PeerConnectionManager}). If all
  * managers are down, the agent keeps using the last verified netmap, even across restarts.
  */
-public final class Agent implements AutoCloseable {
+public final class Agent implements AgentLauncher.RunningAgent {
     private static final Logger LOGGER = System.getLogger(Agent.class.getName());
 
     /** How long {@link #close} waits for the reconcile thread to finish its pass and hand the tunnels over. */
@@ -84,7 +86,7 @@ public final class Agent implements AutoCloseable {
         var verifier = new NetmapVerifier(identity.cluster(), store.identityStore()::trustedCas, clock);
         var netmaps = new VerifiedNetmapStore(store, node, verifier);
         String localManager = identity.role() == NodeRole.MGMT && !managers.isEmpty() ? managers.get(0) : null;
-        var paths = new PathCoordinator(node, store.hostSettings(), client, host, scheduler, localManager);
+        var paths = new PathCoordinator(node, new HostSettingsStore(store), client, host, scheduler, localManager);
         var endpoints = new EndpointPublisher(
                 store.identityStore(), client, networks, routing, paths::reflexiveEndpoints, clock);
         receiver = new NetmapReceiver(identity, netmaps, client, renewer, scheduler::wake);
@@ -130,7 +132,7 @@ public final class Agent implements AutoCloseable {
      */
     public static Agent start(LocalNodeStore store, List<String> preferredManagers, WireGuardBackend tunnel)
             throws IOException {
-        var host = new HostConfigurator(store.hostSettings(), store.identity(), preferredManagers);
+        var host = new HostConfigurator(new HostSettingsStore(store), store.identity(), preferredManagers);
         return start(store, preferredManagers, tunnel, host);
     }
 
@@ -231,6 +233,7 @@ public final class Agent implements AutoCloseable {
      * Returns a peer's endpoint as last reported by WireGuard. Ignores the temporary interface used in key rotations.
      * Never blocks: a stale value triggers a refresh for the next call.
      */
+    @Override
     public Optional<Endpoint> observedEndpoint(NodeId node) {
         InterfaceSnapshot last = loop.snapshot();
         if (last == null) {

@@ -8,6 +8,8 @@ import io.wgfabric.agent.internal.metrics.TrafficCounter;
 import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.protocol.internal.BuildVersion;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
+import io.wgfabric.protocol.internal.node.WireGuardKeys;
 import java.io.IOException;
 import java.util.Map;
 import java.util.function.Supplier;

@@ -9,6 +9,7 @@ import io.wgfabric.protocol.internal.crypto.ClusterTrustManager;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
 import io.wgfabric.protocol.internal.crypto.NodeIdentity;
 import io.wgfabric.protocol.internal.crypto.TrustBundle;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import io.wgfabric.protocol.internal.system.MonotonicClock;
 import io.wgfabric.protocol.internal.wire.CertificateRequest;

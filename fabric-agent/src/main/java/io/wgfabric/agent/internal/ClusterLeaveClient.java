@@ -15,6 +15,7 @@ import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
 import io.wgfabric.protocol.internal.wire.ApiProblemType;
@@ -79,7 +80,7 @@ public final class ClusterLeaveClient {
             ports.addAll(new AgentlessDeviceGateway(store, identity, InstantSource.system()).tearDown());
             NftablesFirewall firewall = new NftablesFirewall();
             Set<String> interfaces = WireGuardBackendFactory.allInterfaces(interfaceName);
-            new ForwardingConfigurator(interfaces, store.hostSettings().forwarding(), firewall)
+            new ForwardingConfigurator(interfaces, new HostSettingsStore(store).forwarding(), firewall)
                     .apply(ForwardingConfigurator.Config.NONE, HostInterfaces.read(interfaces));
             new PacketFilter(firewall, interfaceName).remove();
             new PortSharingRules(firewall, interfaceName).remove();
@@ -94,7 +95,7 @@ public final class ClusterLeaveClient {
     /** Returns the ports for which the agent last installed routing rules. The identity may have others. */
     private static Set<Integer> publishedPorts(LocalNodeStore store, IdentityStore.Identity identity) {
         try {
-            return LocalNodeStatus.netmap(store, identity)
+            return store.netmap()
                     .member(identity.node())
                     .map(RouteConfigFactory::ports)
                     .orElse(Set.of());

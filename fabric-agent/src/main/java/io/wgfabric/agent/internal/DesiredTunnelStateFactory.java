@@ -15,6 +15,7 @@ import io.wgfabric.protocol.internal.crypto.PresharedKey;
 import io.wgfabric.protocol.internal.crypto.PrivateKey;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import io.wgfabric.protocol.internal.node.WireGuardKeys;
 import io.wgfabric.protocol.internal.peering.EndpointCandidate;
 import io.wgfabric.protocol.internal.peering.HubSelector;
 import io.wgfabric.protocol.internal.peering.PeerPath;

@@ -12,6 +12,7 @@ import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
 import java.io.IOException;
@@ -33,7 +34,7 @@ public final class ExitNodeSelector {
             throw new IOException("a manager cannot use an exit node because it must"
                     + " respond to requests over the underlay network");
         }
-        Netmap netmap = LocalNodeStatus.netmap(store, identity);
+        Netmap netmap = store.netmap();
         Member exit = netmap.members().stream()
                 .filter(member -> member.id().text().equals(nameOrId)
                         || member.name().toString().equals(nameOrId))
@@ -42,12 +43,12 @@ public final class ExitNodeSelector {
                         () -> new IOException("cannot select the exit node: this node knows no peer with that name or "
                                 + "ID; see 'fabric node list'"));
         requireUsable(netmap, identity.node(), exit);
-        NodeId previous = store.hostSettings().selectedExitNode();
-        store.hostSettings().saveExitNode(new HostSettingsStore.ExitNodeSetting(exit.id()));
+        NodeId previous = new HostSettingsStore(store).selectedExitNode();
+        new HostSettingsStore(store).saveExitNode(new HostSettingsStore.ExitNodeSetting(exit.id()));
         try {
             apply(store, identity);
         } catch (IOException e) {
-            store.hostSettings().saveExitNode(new HostSettingsStore.ExitNodeSetting(previous));
+            new HostSettingsStore(store).saveExitNode(new HostSettingsStore.ExitNodeSetting(previous));
             throw e;
         }
         return exit;
@@ -76,7 +77,7 @@ public final class ExitNodeSelector {
      */
     public static void clear(LocalNodeStore store) throws IOException {
         IdentityStore.Identity identity = store.identity();
-        store.hostSettings().saveExitNode(new HostSettingsStore.ExitNodeSetting(null));
+        new HostSettingsStore(store).saveExitNode(new HostSettingsStore.ExitNodeSetting(null));
         String interfaceName = identity.interfaceName();
         try {
             apply(store, identity);
@@ -95,7 +96,7 @@ public final class ExitNodeSelector {
         if (interfaceName == null) {
             return;
         }
-        Netmap netmap = LocalNodeStatus.netmap(store, identity);
+        Netmap netmap = store.netmap();
         Member self = netmap.member(identity.node())
                 .orElseThrow(
                         () -> new IOException("this node is not listed as a cluster member; check 'fabric node list'"));
@@ -107,8 +108,10 @@ public final class ExitNodeSelector {
         Collection<Prefix> excluded = routing.loadExcludedRanges(netmap, self, networks.attached());
         DesiredWireGuardState desired = networks.restrictToSupported(
                 DesiredTunnelStateFactory.of(netmap, self, store.keyStore().keys(), excluded));
-        Set<Integer> agentPorts = Set.copyOf(
-                store.hostSettings().pathReport().orElse(PathReport.INITIAL).agentPorts());
+        Set<Integer> agentPorts = Set.copyOf(new HostSettingsStore(store)
+                .pathReport()
+                .orElse(PathReport.INITIAL)
+                .agentPorts());
         apply(
                 store,
                 interfaceName,

@@ -5,6 +5,7 @@ import io.wgfabric.agent.internal.paths.PathReport;
 import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.NodeDataDirectory;
 import io.wgfabric.protocol.internal.storage.NodeDataFileName;
 import java.io.File;
@@ -32,8 +33,8 @@ public final class HostSettingsStore {
     private final List<File> settingsFiles;
     private final File quarantineFile;
 
-    HostSettingsStore(NodeDataDirectory directory) {
-        this.directory = directory;
+    public HostSettingsStore(LocalNodeStore store) {
+        directory = store.files();
         settingsFiles = Stream.of(
                         NodeDataFileName.EXIT_NODE,
                         NodeDataFileName.ADVERTISED_ROUTES,

@@ -8,7 +8,10 @@ import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import io.wgfabric.protocol.internal.crypto.PrivateKey;
+import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
+import io.wgfabric.protocol.internal.node.WireGuardKeys;
 import io.wgfabric.protocol.internal.wire.ApiRequests;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -18,6 +21,7 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,7 +54,7 @@ final class KeyRotator {
      * every key on its interfaces.
      */
     void advance(Member self, ObservedWireGuardState actual) throws IOException {
-        WireGuardKeys updated = keys.advance(self, actual, () -> PrivateKey.generate(new SecureRandom()));
+        WireGuardKeys updated = keysForPhase(keys, self, actual, () -> PrivateKey.generate(new SecureRandom()));
         if (!updated.equals(keys)) {
             store.keyStore().saveKeys(updated);
             keys = updated;
@@ -98,5 +102,32 @@ final class KeyRotator {
             LOGGER.log(Level.WARNING, "A WireGuard private key of this node is missing; requesting a key rotation");
             client.call("POST", "/v1/nodes/" + self.id() + "/rotate", null, Void.class);
         }
+    }
+
+    /**
+     * Returns the keys that the current phase of a key rotation requires. An interface's next key is generated when its
+     * phase starts. It is promoted once published, or discarded if the phase ends first. An outgoing key is kept while
+     * the interface still uses it, because a restarted agent recognizes its own interface by that key.
+     */
+    static WireGuardKeys keysForPhase(
+            WireGuardKeys keys, Netmap.Member self, ObservedWireGuardState actual, Supplier<PrivateKey> keyGenerator) {
+        WireGuardKeys result = keys;
+        for (InterfaceSlot slot : InterfaceSlot.values()) {
+            PrivateKey key = keys.next(slot);
+            boolean rekeying = DesiredTunnelStateFactory.phase(self) == DesiredTunnelStateFactory.rekeyPhase(slot);
+            if (key == null) {
+                result = rekeying ? result.withNext(slot, keyGenerator.get()) : result;
+            } else if (self.keys().key(slot).equals(key.publicKey())) {
+                result = isInstalled(actual, slot, keys.current(slot)) ? result : result.promoted(slot);
+            } else if (!rekeying && !isInstalled(actual, slot, key)) {
+                result = result.withNext(slot, null);
+            }
+        }
+        return result;
+    }
+
+    private static boolean isInstalled(ObservedWireGuardState actual, InterfaceSlot slot, PrivateKey key) {
+        int index = slot == InterfaceSlot.MAIN ? ObservedWireGuardState.MAIN : ObservedWireGuardState.SPARE;
+        return Objects.equals(actual.slot(index).publicKey(), key.publicKey());
     }
 }

@@ -23,17 +23,14 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.TunnelPath;
 import io.wgfabric.api.node.TunnelStatus;
-import io.wgfabric.protocol.internal.crypto.CryptoException;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
-import io.wgfabric.protocol.internal.netmap.NetmapVerifier;
-import io.wgfabric.protocol.internal.netmap.SignedNetmap;
 import io.wgfabric.protocol.internal.netmap.SubnetRouteFilter;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
 import java.io.IOException;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -130,10 +127,12 @@ public record LocalNodeStatus(
     public static LocalNodeStatus read(LocalNodeStore store, TunnelView tunnel, boolean agentRunning, boolean probe)
             throws IOException {
         IdentityStore.Identity identity = store.identity();
-        Netmap netmap = netmap(store, identity);
+        Netmap netmap = store.netmap();
         ObservedWireGuardState actual = tunnel.interfaces().get();
-        Supplier<PathReport> paths = () ->
-                store.hostSettings().pathReport().filter(report -> agentRunning).orElse(PathReport.INITIAL);
+        Supplier<PathReport> paths = () -> new HostSettingsStore(store)
+                .pathReport()
+                .filter(report -> agentRunning)
+                .orElse(PathReport.INITIAL);
         List<PeerStatus> peers = new PeerStatusReader(netmap, identity.node(), tunnel, paths).read(probe);
         return new LocalNodeStatus(
                 identity.cluster(),
@@ -149,7 +148,7 @@ public record LocalNodeStatus(
                 exit(store, netmap, actual, peers),
                 collectWarnings(store, netmap, identity),
                 tunnel.denied(),
-                store.hostSettings().declinedRoutes(),
+                new HostSettingsStore(store).declinedRoutes(),
                 netmap.member(identity.node())
                         .map(self -> SubnetRouteFilter.unusableRoutes(netmap, self))
                         .orElse(List.of()));
@@ -173,10 +172,10 @@ public record LocalNodeStatus(
     private static List<String> collectWarnings(LocalNodeStore store, Netmap netmap, IdentityStore.Identity identity)
             throws IOException {
         List<String> messages = new ArrayList<>();
-        store.hostSettings()
+        new HostSettingsStore(store)
                 .quarantineReason()
                 .ifPresent(reason -> messages.add("tunnels are down: this node is quarantined (" + reason + ")"));
-        store.hostSettings().filterError().ifPresent(messages::add);
+        new HostSettingsStore(store).filterError().ifPresent(messages::add);
         String interfaceName = identity.interfaceName();
         if (interfaceName != null) {
             messages.addAll(0, warnings(netmap, interfaceName, LocalSubnets.attached()));
@@ -191,7 +190,7 @@ public record LocalNodeStatus(
     private static @Nullable ExitNodeStatus exit(
             LocalNodeStore store, Netmap netmap, ObservedWireGuardState actual, List<PeerStatus> peers)
             throws IOException {
-        NodeId node = store.hostSettings().selectedExitNode();
+        NodeId node = new HostSettingsStore(store).selectedExitNode();
         if (node == null) {
             return null;
         }
@@ -235,26 +234,6 @@ public record LocalNodeStatus(
         return LocalSubnets.conflicts(netmap, addresses, WireGuardBackendFactory.allInterfaces(interfaceName)).stream()
                 .map(LocalSubnets.PoolOverlap::text)
                 .toList();
-    }
-
-    /** Returns the node's stored netmap, or throws if it is missing or cannot be verified. */
-    public static Netmap netmap(LocalNodeStore store, IdentityStore.Identity identity) throws IOException {
-        SignedNetmap stored = store.netmapFile()
-                .read()
-                .orElseThrow(() -> new IOException("this node has not received its network configuration yet;"
-                        + " start it with 'fabric peer run' if it is stopped, or run 'fabric node approve'"
-                        + " if it is pending approval"));
-        try {
-            return verify(store, identity, stored);
-        } catch (CryptoException e) {
-            throw new IOException("cannot verify the stored netmap; run the agent to fetch a new one", e);
-        }
-    }
-
-    static Netmap verify(LocalNodeStore store, IdentityStore.Identity identity, SignedNetmap stored) {
-        var verifier =
-                new NetmapVerifier(identity.cluster(), store.identityStore()::trustedCas, InstantSource.system());
-        return verifier.restore(stored).verified().netmap();
     }
 
     /** Returns a copy that lists the given warning first. */

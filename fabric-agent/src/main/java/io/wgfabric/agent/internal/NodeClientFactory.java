@@ -5,11 +5,10 @@ import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.HttpClientPool;
 import io.wgfabric.protocol.internal.client.ProxySettings;
 import io.wgfabric.protocol.internal.crypto.ClusterTrustManager;
-import io.wgfabric.protocol.internal.crypto.CryptoException;
 import io.wgfabric.protocol.internal.crypto.ReloadableKeyManager;
 import io.wgfabric.protocol.internal.crypto.TlsContexts;
 import io.wgfabric.protocol.internal.netmap.Netmap;
-import io.wgfabric.protocol.internal.netmap.SignedNetmap;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import java.io.IOException;
 import java.time.InstantSource;
@@ -28,11 +27,10 @@ public final class NodeClientFactory {
         IdentityStore.Identity identity = store.identity();
         ControlPlaneClient client = of(store, identity.managers());
         try {
-            SignedNetmap stored = store.netmapFile().read().orElse(SignedNetmap.of(""));
-            Netmap netmap = LocalNodeStatus.verify(store, identity, stored);
+            Netmap netmap = store.netmap();
             client.setManagers(netmap.managerApis());
             client.setOverlayAddresses(overlayApis(identity, netmap));
-        } catch (CryptoException e) {
+        } catch (IOException e) {
             // Keep the managers recorded at join time.
         }
         return client;

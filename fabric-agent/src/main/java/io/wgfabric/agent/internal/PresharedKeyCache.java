@@ -12,6 +12,8 @@ import io.wgfabric.protocol.internal.client.NetmapStreamClient;
 import io.wgfabric.protocol.internal.crypto.PresharedKey;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
+import io.wgfabric.protocol.internal.node.WireGuardKeyStore;
 import io.wgfabric.protocol.internal.wire.PresharedKeyRequest;
 import io.wgfabric.protocol.internal.wire.PresharedKeyRequest.PeerPair;
 import io.wgfabric.protocol.internal.wire.PresharedKeyResponse;

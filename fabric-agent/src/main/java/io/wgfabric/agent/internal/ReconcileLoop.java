@@ -29,6 +29,8 @@ import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
+import io.wgfabric.protocol.internal.node.WireGuardKeys;
 import io.wgfabric.protocol.internal.peering.PeerPath;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
@@ -65,6 +67,7 @@ final class ReconcileLoop {
     }
 
     private final LocalNodeStore store;
+    private final HostSettingsStore settings;
     private final IdentityStore.Identity identity;
     private final ControlPlaneClient client;
     private final NetmapReceiver receiver;
@@ -119,6 +122,7 @@ final class ReconcileLoop {
             ScheduledExecutorService reportExecutor,
             AgentClock clock) {
         this.store = store;
+        settings = new HostSettingsStore(store);
         this.identity = identity;
         this.client = client;
         this.receiver = receiver;
@@ -133,7 +137,7 @@ final class ReconcileLoop {
         this.clock = clock;
         scope = new ChangedPeerTracker(() -> tunnel.counters()
                 .map(packets -> new ChangedPeerTracker.ActivityCounters(
-                        packets, store.hostSettings().settingsVersion() + DnsConfigurator.resolverVersion())));
+                        packets, settings.settingsVersion() + DnsConfigurator.resolverVersion())));
         importedServer = new ImportedServerDetector(identity.interfaceName());
         this.coordinator = coordinator;
         paths = coordinator.selector();
@@ -196,7 +200,7 @@ final class ReconcileLoop {
     Duration reconcile() {
         Netmap netmap = receiver.netmap();
         try {
-            store.hostSettings().saveQuarantineReason(receiver.quarantineReason());
+            settings.saveQuarantineReason(receiver.quarantineReason());
             if (receiver.isQuarantined()) {
                 passFailure = "the node is quarantined or pending approval";
                 deleteInterfaces();

@@ -15,6 +15,7 @@ import io.wgfabric.protocol.internal.client.ProxySettings;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.netmap.SubnetRouteFilter;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.system.UnderlayAddressFinder;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -61,7 +62,7 @@ final class RouteConfigFactory {
     /** Returns the exit node to use, or null for none. Keeps the previous value if the setting cannot be read. */
     @Nullable NodeId loadExitNode(Member self) {
         try {
-            exitNode = store.hostSettings().selectedExitNode();
+            exitNode = new HostSettingsStore(store).selectedExitNode();
             if (exitNode != null && DesiredTunnelStateFactory.isExitNode(self)) {
                 warnOnce("Ignoring the exit node setting because this node is itself an exit node");
                 exitNode = null;
@@ -78,7 +79,7 @@ final class RouteConfigFactory {
      */
     Collection<Prefix> loadExcludedRanges(Netmap netmap, Member self, Set<Prefix> attached) {
         try {
-            declined = store.hostSettings().declinedRoutes();
+            declined = new HostSettingsStore(store).declinedRoutes();
         } catch (IOException e) {
             warnOnce("Cannot read the declined routes: " + e.getMessage());
         }

@@ -18,6 +18,7 @@ import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.node.Topology;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import io.wgfabric.protocol.internal.node.WireGuardKeys;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;

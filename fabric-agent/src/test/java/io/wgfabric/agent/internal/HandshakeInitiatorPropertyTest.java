@@ -16,6 +16,7 @@ import io.wgfabric.api.node.KeyRotation.Phase;
 import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import io.wgfabric.protocol.internal.node.WireGuardKeys;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;

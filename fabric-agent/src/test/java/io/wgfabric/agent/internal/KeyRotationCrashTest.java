@@ -28,6 +28,7 @@ import io.wgfabric.protocol.internal.crypto.PresharedKey;
 import io.wgfabric.protocol.internal.crypto.PrivateKey;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import io.wgfabric.protocol.internal.node.WireGuardKeys;
 import io.wgfabric.protocol.internal.peering.PeerPath;
 import io.wgfabric.protocol.internal.peering.StaticPeer;
 import io.wgfabric.protocol.internal.wire.PresharedKeyRequest.PeerPair;
@@ -205,7 +206,7 @@ class KeyRotationCrashTest {
         private void reconcile(SimulatedAgent node, int changes, @Nullable String context) {
             int remaining = changes;
             ObservedWireGuardState actual = node.tunnel.read();
-            WireGuardKeys updated = node.stored.advance(node.self(), actual, this::freshKey);
+            WireGuardKeys updated = KeyRotator.keysForPhase(node.stored, node.self(), actual, this::freshKey);
             if (!updated.equals(node.stored)) {
                 if (remaining-- == 0) {
                     return;

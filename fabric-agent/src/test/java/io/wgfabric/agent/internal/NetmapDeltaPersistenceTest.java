@@ -23,6 +23,7 @@ import io.wgfabric.protocol.internal.netmap.NetmapSigner;
 import io.wgfabric.protocol.internal.netmap.NetmapVerifier;
 import io.wgfabric.protocol.internal.netmap.NetmapWithDigest;
 import io.wgfabric.protocol.internal.netmap.SignedNetmap;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -19,6 +19,7 @@ import io.wgfabric.protocol.internal.crypto.TrustBundle;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.NetmapSigner;
 import io.wgfabric.protocol.internal.netmap.NetmapVerifier;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -17,6 +17,7 @@ import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.NetmapSigner;
 import io.wgfabric.protocol.internal.netmap.NetmapVerifier;
 import io.wgfabric.protocol.internal.netmap.SignedNetmap;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

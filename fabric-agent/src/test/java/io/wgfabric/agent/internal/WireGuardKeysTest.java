@@ -15,6 +15,7 @@ import io.wgfabric.api.node.KeyRotation.Phase;
 import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.protocol.internal.crypto.PrivateKey;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import io.wgfabric.protocol.internal.node.WireGuardKeys;
 import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.List;
@@ -41,7 +42,7 @@ class WireGuardKeysTest {
 
     private WireGuardKeys advance(
             WireGuardKeys from, NodePublicKeys published, @Nullable Phase phase, ObservedWireGuardState actual) {
-        return from.advance(self(published, phase), actual, () -> next);
+        return KeyRotator.keysForPhase(from, self(published, phase), actual, () -> next);
     }
 
     @Test

@@ -1,8 +1,6 @@
 package io.wgfabric.cli.cds;
 
 import io.wgfabric.agent.internal.Agent;
-import io.wgfabric.agent.internal.JoinClient;
-import io.wgfabric.agent.internal.LocalNodeStore;
 import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.internal.firewall.ForwardingConfigurator;
 import io.wgfabric.agent.internal.firewall.HostInterfaces;
@@ -20,6 +18,8 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.cli.FabricMain;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.NetmapVerifier;
+import io.wgfabric.protocol.internal.node.JoinClient;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.relay.StunMessage;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
 import io.wgfabric.protocol.internal.udp.UdpEventLoop;

@@ -4,12 +4,12 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.cli.FabricMain;
 import io.wgfabric.cli.RootCommand;
 import io.wgfabric.javalin.http.RestServer;
-import io.wgfabric.manager.internal.server.InProcessAgentLauncher;
 import io.wgfabric.manager.internal.server.ManagerDependencies;
 import io.wgfabric.manager.internal.server.ManagerServer;
 import io.wgfabric.manager.internal.server.ReplicatedLogFactory;
 import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.protocol.internal.codec.Json;
+import io.wgfabric.protocol.internal.node.AgentLauncher;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -67,7 +67,7 @@ public final class CdsTrainingRun {
         ManagerDependencies environment = new ManagerDependencies(
                 RestServer.FRONTEND,
                 ReplicatedLogFactory::overTcp,
-                new InProcessAgentLauncher(),
+                AgentLauncher::load,
                 InstantSource.system(),
                 progress -> {});
         List<Prefix> pools = List.of(Prefix.parse("100.64.0.0/16"));

@@ -1,7 +1,7 @@
 package io.wgfabric.cli.doctor;
 
+import io.wgfabric.agent.internal.HostSettingsStore;
 import io.wgfabric.agent.internal.LocalNodeStatus;
-import io.wgfabric.agent.internal.LocalNodeStore;
 import io.wgfabric.agent.internal.NodeClientFactory;
 import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.internal.underlay.ImportedServerDetector;
@@ -23,6 +23,7 @@ import io.wgfabric.protocol.internal.client.ProxySettings;
 import io.wgfabric.protocol.internal.crypto.CertificateRenewalPolicy;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
 import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import io.wgfabric.protocol.internal.system.WireGuardPorts;
 import java.io.IOException;
@@ -197,9 +198,9 @@ final class Doctor {
             // The agent of a quarantined node deletes its interfaces on purpose.
             if (identity.interfaceName() != null
                     && node.netmapFile().read().isPresent()
-                    && node.hostSettings().quarantineReason().isEmpty()) {
+                    && new HostSettingsStore(node).quarantineReason().isEmpty()) {
                 int port = settings == null ? identity.mainPort() : settings.wireguardPort();
-                node.hostSettings()
+                new HostSettingsStore(node)
                         .filterError()
                         .ifPresent(error -> add(DiagnosticResult.failed(
                                 "filter", error, "install nftables, and check that 'nft list ruleset' works")));
@@ -322,7 +323,7 @@ final class Doctor {
 
     private void checkRouting(LocalNodeStore node, IdentityStore.Identity identity, String startCommand) {
         try {
-            Netmap netmap = LocalNodeStatus.netmap(node, identity);
+            Netmap netmap = node.netmap();
             add(NodeHealthChecks.checkRouting(
                     String.valueOf(identity.interfaceName()),
                     LocalNodeStatus.findRouteLeak(netmap, identity.node()).orElse(null)));

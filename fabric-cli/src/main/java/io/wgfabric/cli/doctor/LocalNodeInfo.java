@@ -1,10 +1,10 @@
 package io.wgfabric.cli.doctor;
 
-import io.wgfabric.agent.internal.LocalNodeStore;
 import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
 import io.wgfabric.manager.internal.server.ManagerServer;
 import io.wgfabric.manager.internal.storage.DataDirectory;
 import io.wgfabric.manager.internal.storage.ServerSettings;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

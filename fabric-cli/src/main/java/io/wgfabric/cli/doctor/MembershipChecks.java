@@ -2,8 +2,8 @@ package io.wgfabric.cli.doctor;
 
 import static io.wgfabric.cli.doctor.DiagnosticResult.failed;
 
+import io.wgfabric.agent.internal.HostSettingsStore;
 import io.wgfabric.agent.internal.LocalNodeStatus;
-import io.wgfabric.agent.internal.LocalNodeStore;
 import io.wgfabric.agent.internal.paths.PathReport;
 import io.wgfabric.agent.internal.paths.PingProber;
 import io.wgfabric.agent.internal.relay.RelayStatus;
@@ -15,6 +15,7 @@ import io.wgfabric.manager.client.FabricClient;
 import io.wgfabric.manager.client.FabricClientException;
 import io.wgfabric.protocol.internal.client.NetmapStreamClient;
 import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import io.wgfabric.protocol.internal.wire.ApiProblemType;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
@@ -55,7 +56,7 @@ final class MembershipChecks {
     /** Finds a quarantine in the managers' rejections or, failing that, in the agent's record. */
     private List<DiagnosticResult> checkQuarantine(List<ManagerReport> reports) throws IOException {
         String name = store.identity().name().text();
-        Optional<String> recorded = store.hostSettings().quarantineReason();
+        Optional<String> recorded = new HostSettingsStore(store).quarantineReason();
         return reports.stream()
                 .map(ManagerReport::error)
                 .filter(Objects::nonNull)
@@ -72,7 +73,7 @@ final class MembershipChecks {
         NodeInfo node = api.getNode(identity.node().text()).value();
         String status = node.standing().status();
         if (!status.equals("quarantined")
-                && store.hostSettings().quarantineReason().isPresent()) {
+                && new HostSettingsStore(store).quarantineReason().isPresent()) {
             return List.of(failed(
                     "node",
                     node.name() + " was released from quarantine, but its tunnels are still down",
@@ -84,8 +85,10 @@ final class MembershipChecks {
             checkTunnels(identity, cluster).ifPresent(findings::add);
         }
         if (status.equals("online") || NodeHealthChecks.tunnelFailure(node).isPresent()) {
-            List<RelayStatus> relays =
-                    store.hostSettings().pathReport().map(PathReport::relays).orElse(List.of());
+            List<RelayStatus> relays = new HostSettingsStore(store)
+                    .pathReport()
+                    .map(PathReport::relays)
+                    .orElse(List.of());
             NodeHealthChecks.checkRelays(relays).ifPresent(findings::add);
         }
         findings.addAll(NodeHealthChecks.checkRouteApprovals(node, cluster.pools()));
@@ -103,7 +106,7 @@ final class MembershipChecks {
         if (!isUp) {
             return Optional.empty();
         }
-        Netmap netmap = LocalNodeStatus.netmap(store, identity);
+        Netmap netmap = store.netmap();
         if (!userspace && LocalNodeStatus.findRouteLeak(netmap, identity.node()).isPresent()) {
             return Optional.empty();
         }

@@ -1,7 +1,6 @@
 package io.wgfabric.cli.migration;
 
-import io.wgfabric.agent.internal.LocalNodeStatus;
-import io.wgfabric.agent.internal.LocalNodeStore;
+import io.wgfabric.agent.internal.HostSettingsStore;
 import io.wgfabric.agent.internal.NodeClientFactory;
 import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
 import io.wgfabric.api.common.NodeId;
@@ -10,6 +9,7 @@ import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.manager.internal.storage.DataDirectory;
 import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import io.wgfabric.protocol.internal.storage.NodeDataFileName;
 import io.wgfabric.protocol.internal.wire.ApiRequests;
@@ -48,18 +48,18 @@ record LocalGateway(LocalNodeStore store, NodeId id, String overlayInterface) {
                         "/v1/nodes/" + id + "/offered-routes",
                         new ApiRequests.SetRoutesRequest(routes),
                         String.class);
-        store.hostSettings().saveRoutesWithoutSnat(withoutSnat);
-        store.hostSettings().saveAdvertisedRoutes(routes);
+        new HostSettingsStore(store).saveRoutesWithoutSnat(withoutSnat);
+        new HostSettingsStore(store).saveAdvertisedRoutes(routes);
     }
 
     boolean hasPolicy() throws IOException {
-        return LocalNodeStatus.netmap(store, store.identity()).rules() != null;
+        return store.netmap().rules() != null;
     }
 
     /** Returns whether the agent has received the server's key and these devices. */
     boolean hasReceived(PublicKey serverKey, Set<PublicKey> devices) {
         try {
-            Netmap netmap = LocalNodeStatus.netmap(store, store.identity());
+            Netmap netmap = store.netmap();
             GatewaySettings gateways = netmap.gateways();
             return gateways != null
                     && gateways.key().equals(serverKey)

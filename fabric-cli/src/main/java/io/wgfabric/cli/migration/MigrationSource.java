@@ -2,6 +2,7 @@ package io.wgfabric.cli.migration;
 
 import static io.wgfabric.cli.migration.MigrationPlan.NO_LINE;
 
+import io.wgfabric.agent.internal.HostSettingsStore;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PoolUsage;
 import io.wgfabric.api.net.Prefix;
@@ -89,7 +90,7 @@ record MigrationSource(
     Map<Prefix, Boolean> inspectHost(boolean inPlace, List<Prefix> extraRoutes, MigrationPlan plan) throws IOException {
         Set<String> agentSysctls = local == null
                 ? Set.of()
-                : local.store().hostSettings().forwarding().load();
+                : new HostSettingsStore(local.store()).forwarding().load();
         var analyzer =
                 new HostAnalyzer(server, host.snapshot(running == null ? "all" : running.name(), agentSysctls), plan);
         if (running == null) {

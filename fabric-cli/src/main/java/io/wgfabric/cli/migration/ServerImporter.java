@@ -4,6 +4,7 @@ import static io.wgfabric.cli.migration.MigrationPlan.NO_LINE;
 import static io.wgfabric.cli.migration.MigrationPlan.join;
 import static io.wgfabric.cli.output.CountFormat.pluralize;
 
+import io.wgfabric.agent.internal.HostSettingsStore;
 import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.net.Address;
@@ -247,8 +248,8 @@ final class ServerImporter {
      * Returns the local gateway's routes without source NAT. Approved routes keep their setting, which nodes rely on.
      */
     private List<Prefix> withoutSnat(NodeInfo node) throws IOException {
-        Set<Prefix> result = new TreeSet<>(
-                local == null ? List.of() : local.store().hostSettings().routesWithoutSnat());
+        Set<Prefix> result =
+                new TreeSet<>(local == null ? List.of() : new HostSettingsStore(local.store()).routesWithoutSnat());
         Map<Prefix, Boolean> added = new TreeMap<>(routes);
         approved(node).forEach(added::remove);
         result.addAll(added.keySet());

@@ -1,10 +1,10 @@
 package io.wgfabric.cli.userspace;
 
 import io.wgfabric.agent.internal.LocalNodeStatus;
-import io.wgfabric.agent.internal.LocalNodeStore;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.cli.userspace.NodeStatusServer.Operation;
 import io.wgfabric.peer.internal.node.UserspaceNode;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.DirectoryLock;
 import io.wgfabric.protocol.internal.storage.NodeDataFileName;
 import java.io.IOException;

@@ -1,12 +1,12 @@
 package io.wgfabric.cli.userspace;
 
 import io.wgfabric.agent.internal.LocalNodeStatus;
-import io.wgfabric.agent.internal.LocalNodeStore;
 import io.wgfabric.agent.internal.host.TunnelView;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.cli.output.ErrorMessageFormatter;
 import io.wgfabric.peer.internal.node.UserspaceNode;
 import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.NodeDataFileName;
 import java.io.ByteArrayOutputStream;
 import java.io.Closeable;

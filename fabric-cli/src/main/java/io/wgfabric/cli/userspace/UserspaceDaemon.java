@@ -1,11 +1,11 @@
 package io.wgfabric.cli.userspace;
 
 import io.wgfabric.agent.internal.Agent;
-import io.wgfabric.agent.internal.LocalNodeStore;
 import io.wgfabric.peer.internal.node.UserspaceNode;
 import io.wgfabric.peer.internal.node.UserspaceSettings;
 import io.wgfabric.peer.internal.proxy.OverlaySocketProvider;
 import io.wgfabric.peer.internal.proxy.ProxyServer;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.NodeDataFileName;
 import io.wgfabric.protocol.internal.system.WireGuardPorts;
 import java.io.Closeable;

@@ -4,7 +4,6 @@ import static io.wgfabric.cli.CapturedCliResult.assertExitCode;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.internal.LocalNodeStore;
 import io.wgfabric.agent.internal.system.ProcessRunner;
 import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeRole;
@@ -17,6 +16,7 @@ import io.wgfabric.core.internal.state.AgentlessDeviceHandler;
 import io.wgfabric.core.internal.state.InternalCommand;
 import io.wgfabric.manager.internal.server.ManagerServer;
 import io.wgfabric.manager.internal.server.TestCluster;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -5,13 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.cli.RootCommand;
 import io.wgfabric.javalin.http.RestServer;
-import io.wgfabric.manager.internal.server.InProcessAgentLauncher;
 import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
 import io.wgfabric.manager.internal.server.ManagerDependencies;
 import io.wgfabric.manager.internal.server.ManagerServer;
 import io.wgfabric.manager.internal.server.ReplicatedLogFactory;
 import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
+import io.wgfabric.protocol.internal.node.AgentLauncher;
 import io.wgfabric.simulation.machine.Await;
 import java.io.IOException;
 import java.io.InputStream;
@@ -101,7 +101,7 @@ final class GeneratedReferenceTest {
         ManagerDependencies dependencies = new ManagerDependencies(
                 RestServer.FRONTEND,
                 ReplicatedLogFactory::overTcp,
-                new InProcessAgentLauncher(),
+                AgentLauncher::load,
                 InstantSource.system(),
                 progress -> {});
         return ManagerServer.init(data, settings, List.of(Prefix.parse("10.120.0.0/16")), dependencies);

@@ -1,8 +1,8 @@
 package io.wgfabric.scale.userspace;
 
 import io.wgfabric.agent.internal.ExitNodeSelector;
-import io.wgfabric.agent.internal.LocalNodeStore;
 import io.wgfabric.api.net.Address;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.scale.probe.Probe;
 import io.wgfabric.scale.probe.ProbeSockets;
 import java.io.IOException;

@@ -1,11 +1,10 @@
 package io.wgfabric.simulation.cluster;
 
-import io.wgfabric.agent.internal.LocalNodeStatus;
-import io.wgfabric.agent.internal.LocalNodeStore;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.protocol.internal.codec.Json;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.ContinuousPing;
 import io.wgfabric.simulation.machine.ExternalCommandRunner;
@@ -210,10 +209,7 @@ public final class FabricNode {
     private List<Address> netmapAddresses() {
         try {
             var store = new LocalNodeStore(local().dataDirectory());
-            return LocalNodeStatus.netmap(store, store.identity())
-                    .member(store.identity().node())
-                    .orElseThrow()
-                    .addresses();
+            return store.netmap().member(store.identity().node()).orElseThrow().addresses();
         } catch (IOException e) {
             throw new TestClusterException("cannot read the netmap of " + this + ": " + e.getMessage(), e);
         }

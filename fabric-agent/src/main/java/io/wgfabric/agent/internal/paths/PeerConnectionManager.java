@@ -14,6 +14,7 @@ import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.relay.RelayFrame;
+import io.wgfabric.protocol.internal.relay.RelayKeepalive;
 import io.wgfabric.protocol.internal.relay.StunMessage;
 import io.wgfabric.protocol.internal.system.SchedulingDelay;
 import io.wgfabric.protocol.internal.udp.UdpEventLoop;
@@ -109,7 +110,7 @@ public final class PeerConnectionManager implements AutoCloseable {
     private boolean isBehindNat;
 
     /** The time from which having no relay is a failure, rather than a part of starting. */
-    private long relaysDueAt = UdpEventLoop.nowMillis() + RelayClient.REFRESH_INTERVAL_MILLIS;
+    private long relaysDueAt = UdpEventLoop.nowMillis() + RelayKeepalive.REFRESH_INTERVAL_MILLIS;
 
     /** The connections of one WireGuard interface, keyed by {@link RelayFrame#bits}. */
     private record Slot(InterfaceSlot id, InetSocketAddress wireGuard, SharedPort port, Map<Long, Peer> peers) {}
@@ -309,7 +310,7 @@ public final class PeerConnectionManager implements AutoCloseable {
         if ((isBehindNat || overdue) && relays.connected().isEmpty()) {
             announce();
         }
-        announcements.schedule(RelayClient.REFRESH_INTERVAL_MILLIS);
+        announcements.schedule(RelayKeepalive.REFRESH_INTERVAL_MILLIS);
     }
 
     private void onDatagram(InterfaceSlot id, UdpSocket socket, ByteBuf datagram, InetSocketAddress sender) {

@@ -6,6 +6,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.relay.RelayFrame;
+import io.wgfabric.protocol.internal.relay.RelayKeepalive;
 import io.wgfabric.protocol.internal.relay.StunMessage;
 import io.wgfabric.protocol.internal.udp.UdpEventLoop;
 import io.wgfabric.protocol.internal.udp.UdpSocket;
@@ -26,17 +27,6 @@ import org.jspecify.annotations.Nullable;
  * managers need not forward to each other. Confined to the event loop.
  */
 public final class RelayClient {
-    /** The interval between packets to each relay. It is below the 30 s UDP timeout of the strictest NATs. */
-    public static final long REFRESH_INTERVAL_MILLIS = 27_000;
-
-    /**
-     * A session over UDP is refreshed in every second interval at least. Linux evicts a neighbor entry that is unused for
-     * 60 s, so rarer responses would each need an ARP broadcast on a large LAN.
-     */
-    private static final int MAX_INTERVALS_PER_REFRESH = 2;
-
-    /** The longest time between two refreshes of a session. */
-    public static final long MAX_SESSION_AGE_MILLIS = MAX_INTERVALS_PER_REFRESH * REFRESH_INTERVAL_MILLIS;
 
     private static final Logger LOGGER = System.getLogger(RelayClient.class.getName());
 
@@ -76,7 +66,7 @@ public final class RelayClient {
         this.listener = listener;
         keyRetry = loop.newTimer(this::fetchKey);
         refreshTimer = loop.newTimer(this::refreshInTurn);
-        refreshTimer.schedule(REFRESH_INTERVAL_MILLIS);
+        refreshTimer.schedule(RelayKeepalive.REFRESH_INTERVAL_MILLIS);
     }
 
     /**
@@ -84,10 +74,10 @@ public final class RelayClient {
      * network is unchanged. Any change verifies all sessions.
      */
     private void refreshInTurn() {
-        refreshTimer.schedule(REFRESH_INTERVAL_MILLIS);
+        refreshTimer.schedule(RelayKeepalive.REFRESH_INTERVAL_MILLIS);
         List<RelaySession> overUdp = new ArrayList<>(sessions.values());
         overUdp.removeIf(session -> session.status().transport() != RelayStatus.Transport.UDP);
-        int period = Math.min(overUdp.size(), MAX_INTERVALS_PER_REFRESH);
+        int period = Math.min(overUdp.size(), RelayKeepalive.MAX_INTERVALS_PER_REFRESH);
         long turn = intervals++;
         for (RelaySession session : overUdp) {
             if (turn++ % period == 0) {

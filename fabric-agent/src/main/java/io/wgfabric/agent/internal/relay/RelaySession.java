@@ -8,6 +8,7 @@ import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.relay.RelayFrame;
+import io.wgfabric.protocol.internal.relay.RelayKeepalive;
 import io.wgfabric.protocol.internal.relay.StunMessage;
 import io.wgfabric.protocol.internal.system.SchedulingDelay;
 import io.wgfabric.protocol.internal.udp.UdpEventLoop;
@@ -238,7 +239,7 @@ final class RelaySession {
         attempts = 0;
         transaction = null;
         nonce = null;
-        timer.schedule(RelayClient.REFRESH_INTERVAL_MILLIS);
+        timer.schedule(RelayKeepalive.REFRESH_INTERVAL_MILLIS);
         if (status.transport() == Transport.UDP) {
             closeStream();
             setStatus(Transport.NONE, null);
@@ -300,7 +301,7 @@ final class RelaySession {
                 if (attempts == 0) {
                     timer.schedule(retryMillis);
                 }
-                retryMillis = Math.min(2 * retryMillis, RelayClient.REFRESH_INTERVAL_MILLIS);
+                retryMillis = Math.min(2 * retryMillis, RelayKeepalive.REFRESH_INTERVAL_MILLIS);
             }
         }
     }

@@ -4,6 +4,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.GatewaySettings;
+import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.system.UnderlayAddressFinder;
 import java.io.IOException;
@@ -192,5 +193,16 @@ public final class LocalSubnets {
             // Return the addresses found so far.
         }
         return attached;
+    }
+
+    /** Fails if an overlay address pool in the join token overlaps a subnet attached to this host. */
+    public static void requireNoOverlap(
+            List<Prefix> pools, List<AttachedAddress> attached, Set<String> overlayInterfaces) {
+        List<PoolOverlap> overlaps = overlaps(pools, attached, overlayInterfaces);
+        if (!overlaps.isEmpty()) {
+            String advice = "; remove that subnet from this host, or choose another"
+                    + " --pool for the cluster (the token was not used)";
+            throw new ControlPlaneException(409, "pool-overlap", overlaps.get(0).text() + advice);
+        }
     }
 }

@@ -6,9 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.internal.JoinClient;
 import io.wgfabric.agent.internal.LocalNodeStatus;
-import io.wgfabric.agent.internal.LocalNodeStore;
 import io.wgfabric.agent.internal.underlay.LocalSubnets.AttachedAddress;
 import io.wgfabric.agent.internal.underlay.LocalSubnets.PoolOverlap;
 import io.wgfabric.api.common.Bytes;
@@ -24,6 +22,8 @@ import io.wgfabric.protocol.internal.crypto.JoinToken;
 import io.wgfabric.protocol.internal.crypto.JoinTokenCodec;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
 import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.node.JoinClient;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyPair;
@@ -139,7 +139,12 @@ class LocalSubnetsTest {
 
         ControlPlaneException thrown = assertThrows(
                 ControlPlaneException.class,
-                () -> JoinClient.join(store, options, List.of(attached("eth1", "10.80.3.4", 24)), null));
+                () -> JoinClient.join(
+                        store,
+                        options,
+                        (name, pools) -> LocalSubnets.requireNoOverlap(
+                                pools, List.of(attached("eth1", "10.80.3.4", 24)), Set.of(name)),
+                        null));
 
         assertEquals("pool-overlap", thrown.slug());
         assertEquals(

@@ -6,11 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.internal.LocalNodeStore;
 import io.wgfabric.cli.CapturedCliResult;
 import io.wgfabric.core.internal.crypto.PemFiles;
 import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.manager.internal.storage.TlsSettings;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

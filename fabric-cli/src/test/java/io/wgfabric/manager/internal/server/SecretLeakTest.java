@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.internal.LocalNodeStore;
 import io.wgfabric.agent.internal.NodeClientFactory;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.common.NodeRole;
@@ -27,6 +26,7 @@ import io.wgfabric.protocol.internal.crypto.KeyPairs;
 import io.wgfabric.protocol.internal.crypto.PrivateKey;
 import io.wgfabric.protocol.internal.crypto.SecretCipher;
 import io.wgfabric.protocol.internal.crypto.TlsContexts;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.NodeDataDirectory;
 import io.wgfabric.protocol.internal.storage.NodeDataFileName;
 import io.wgfabric.protocol.internal.wire.JoinRequest;

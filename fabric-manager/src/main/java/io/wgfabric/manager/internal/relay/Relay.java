@@ -1,7 +1,6 @@
 package io.wgfabric.manager.internal.relay;
 
 import io.netty.buffer.ByteBuf;
-import io.wgfabric.agent.internal.relay.RelayClient;
 import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
@@ -13,6 +12,7 @@ import io.wgfabric.manager.http.RestResponse;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
 import io.wgfabric.protocol.internal.netmap.HubAndSpokeNetmapFactory;
 import io.wgfabric.protocol.internal.relay.RelayFrame;
+import io.wgfabric.protocol.internal.relay.RelayKeepalive;
 import io.wgfabric.protocol.internal.relay.StunMessage;
 import io.wgfabric.protocol.internal.udp.UdpEventLoop;
 import io.wgfabric.protocol.internal.udp.UdpSocket;
@@ -46,7 +46,7 @@ public final class Relay implements AutoCloseable {
     private static final Logger LOGGER = System.getLogger(Relay.class.getName());
 
     /** How long a session outlives its last refresh. Allows for a late one. */
-    private static final long SESSION_TIMEOUT_MILLIS = 3 * RelayClient.MAX_SESSION_AGE_MILLIS;
+    private static final long SESSION_TIMEOUT_MILLIS = 3 * RelayKeepalive.MAX_SESSION_AGE_MILLIS;
 
     private final Supplier<FabricStateView> state;
     private final Consumer<NodeId> onContact;
@@ -259,7 +259,7 @@ public final class Relay implements AutoCloseable {
     }
 
     private void expireSessions() {
-        expiry.schedule(RelayClient.REFRESH_INTERVAL_MILLIS);
+        expiry.schedule(RelayKeepalive.REFRESH_INTERVAL_MILLIS);
         long now = UdpEventLoop.nowMillis();
         for (Session session : List.copyOf(sessions.values())) {
             if (now - session.refreshedMillis > SESSION_TIMEOUT_MILLIS || !check(session, state.get())) {

@@ -3,14 +3,16 @@ package io.wgfabric.manager.internal.server;
 import io.wgfabric.manager.internal.storage.PassphraseProvider;
 import io.wgfabric.protocol.internal.FeatureLevels;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
+import io.wgfabric.protocol.internal.node.AgentLauncher;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * The injected dependencies of a manager.
  *
- * @param agentLauncher used only if the settings enable the tunnel
+ * @param agentLauncher called only if the manager has or had a tunnel
  * @param progress receives one-line progress messages during a slow startup
  * @param featureLevel the highest feature level that this build supports
  * @param passphrase supplies the passphrase of the sealing key file
@@ -19,7 +21,7 @@ import java.util.function.Consumer;
 public record ManagerDependencies(
         ManagerHttpServer frontend,
         ReplicatedLogFactory logFactory,
-        AgentLauncher agentLauncher,
+        Supplier<AgentLauncher> agentLauncher,
         InstantSource clock,
         Consumer<String> progress,
         int featureLevel,
@@ -29,7 +31,7 @@ public record ManagerDependencies(
     public ManagerDependencies(
             ManagerHttpServer frontend,
             ReplicatedLogFactory logFactory,
-            AgentLauncher agentLauncher,
+            Supplier<AgentLauncher> agentLauncher,
             InstantSource clock,
             Consumer<String> progress) {
         this(

@@ -1,8 +1,5 @@
 package io.wgfabric.manager.internal.server;
 
-import io.wgfabric.agent.internal.JoinClient;
-import io.wgfabric.agent.internal.LocalNodeStore;
-import io.wgfabric.agent.internal.dns.DnsConfigurator;
 import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
@@ -26,7 +23,10 @@ import io.wgfabric.protocol.internal.crypto.CryptoException;
 import io.wgfabric.protocol.internal.crypto.SecretCipher;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.SignedNetmap;
+import io.wgfabric.protocol.internal.node.JoinClient;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
+import io.wgfabric.protocol.internal.system.NetworkConfigException;
 import io.wgfabric.protocol.internal.system.UnderlayAddressFinder;
 import io.wgfabric.protocol.internal.wire.JoinResponse;
 import java.io.IOException;
@@ -131,8 +131,11 @@ final class ManagerLauncher {
         AdvertisedAddresses advertised =
                 baseAddresses.withKey(keyFile.managerKey().publicKey());
         LocalNodeStore node = new LocalNodeStore(directory.identityStore());
-        JoinResponse response =
-                JoinClient.join(node, joinOptions(settings, token, managers, advertised), environment.progress());
+        JoinResponse response = JoinClient.join(
+                node,
+                joinOptions(settings, token, managers, advertised),
+                settings.tunnel() ? environment.agentLauncher().get() : null,
+                environment.progress());
         Bytes sealingKey = response.sealingKey();
         if (sealingKey == null) {
             String message = "the join response contains no sealing key, which a"
@@ -140,7 +143,7 @@ final class ManagerLauncher {
             throw new ControlPlaneException(403, "untrusted", message);
         }
         keyFile.replace(sealingKey.toArray());
-        Netmap netmap = InProcessAgentLauncher.loadNetmap(directory, environment.clock());
+        Netmap netmap = node.restoreNetmap(environment.clock());
         directory.saveEpoch(
                 new DataDirectory.EpochState(netmap.epoch(), directory.epoch().begun(), null));
         // Persist all manager addresses now, because a recovery may exclude this manager before it learns them from
@@ -252,10 +255,10 @@ final class ManagerLauncher {
         List<String> endpoints = new ArrayList<>(directory.managers().api());
         endpoints.add(settings.advertise());
         hints.forEach(hint -> endpoints.add(hint.host()));
-        DnsConfigurator.withdrawNames(settings.interfaceName(), endpoints);
+        environment.agentLauncher().get().withdrawNames(settings.interfaceName(), endpoints);
         if (!settings.advertise().equals(directory.settings().advertise())) {
             try {
-                Netmap netmap = InProcessAgentLauncher.loadNetmap(directory, environment.clock());
+                Netmap netmap = new LocalNodeStore(directory.identityStore()).restoreNetmap(environment.clock());
                 requireUnderlayHost(settings, netmap.pools());
             } catch (CryptoException e) {
                 LOGGER.log(Level.DEBUG, "Cannot validate the advertised host: {0}", e.getMessage());
@@ -298,7 +301,11 @@ final class ManagerLauncher {
     static AdvertisedAddresses preflight(ServerSettings settings, ManagerDependencies environment) throws IOException {
         PortChecker.check(settings, environment);
         if (settings.tunnel()) {
-            environment.agentLauncher().check(settings);
+            try {
+                environment.agentLauncher().get().requireWireGuard(settings.interfaceName());
+            } catch (NetworkConfigException e) {
+                throw new IOException(e.getMessage() + "; to run the manager without WireGuard, use --no-tunnel", e);
+            }
         }
         return AdvertisedAddresses.of(settings, environment.featureLevel());
     }
@@ -371,7 +378,7 @@ final class ManagerLauncher {
             throws IOException {
         ManagerAddressBook addressBook = new ManagerAddressBook(self, directory.managers());
         try {
-            addressBook.addNames(InProcessAgentLauncher.loadNetmap(directory, clock));
+            addressBook.addNames(new LocalNodeStore(directory.identityStore()).restoreNetmap(clock));
         } catch (CryptoException e) {
             LOGGER.log(Level.WARNING, "Cannot verify the stored netmap: {0}", e.getMessage());
         }

@@ -9,6 +9,7 @@ import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import io.wgfabric.protocol.internal.client.ProxySettings;
 import io.wgfabric.protocol.internal.crypto.ClusterTrustManager;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import io.wgfabric.protocol.internal.wire.ApiProblemType;
 import java.io.IOException;
@@ -57,8 +58,9 @@ final class ManagerRemovalDetector {
                 fabric.clock());
         StateVersion storedVersion;
         try {
-            storedVersion =
-                    InProcessAgentLauncher.loadNetmap(directory, fabric.clock()).stateVersion();
+            storedVersion = new LocalNodeStore(directory.identityStore())
+                    .restoreNetmap(fabric.clock())
+                    .stateVersion();
         } catch (CryptoException e) {
             LOGGER.log(Level.WARNING, "Cannot verify the stored netmap: {0}", e.getMessage());
             storedVersion = StateVersion.NONE;

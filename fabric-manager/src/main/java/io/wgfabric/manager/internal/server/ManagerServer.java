@@ -31,6 +31,8 @@ import io.wgfabric.manager.internal.storage.SealingKeyFile;
 import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.manager.internal.tls.ServerKeyManager;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
+import io.wgfabric.protocol.internal.node.AgentLauncher;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import io.wgfabric.protocol.internal.system.MonotonicClock;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
@@ -45,6 +47,7 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,6 +60,7 @@ public final class ManagerServer implements AutoCloseable {
     private final RestApiDependencies context;
     private final ServerSettings settings;
     private final IdentityStore node;
+    private final Supplier<AgentLauncher> agentLauncher;
     private final CountDownLatch stopped = new CountDownLatch(1);
     private final AtomicBoolean closing = new AtomicBoolean();
     private final AtomicBoolean removed = new AtomicBoolean();
@@ -65,10 +69,15 @@ public final class ManagerServer implements AutoCloseable {
     /** The resources to close, in reverse order of creation. */
     private final Deque<AutoCloseable> resources = new ArrayDeque<>();
 
-    private ManagerServer(RestApiDependencies context, ServerSettings settings, IdentityStore node) {
+    private ManagerServer(
+            RestApiDependencies context,
+            ServerSettings settings,
+            IdentityStore node,
+            Supplier<AgentLauncher> agentLauncher) {
         this.context = context;
         this.settings = settings;
         this.node = node;
+        this.agentLauncher = agentLauncher;
     }
 
     /** Bootstraps a new cluster with this machine as its first manager. A failure leaves no files behind. */
@@ -145,7 +154,7 @@ public final class ManagerServer implements AutoCloseable {
     public static void erase(Path dataDirectory, PassphraseProvider passphrase) throws IOException {
         try (DataDirectory directory = DataDirectory.open(dataDirectory)) {
             directory.unlockIfEncrypted(passphrase);
-            InProcessAgentLauncher.tearDown(directory.identityStore());
+            tearDown(AgentLauncher::load, directory.identityStore());
             directory.discard();
         }
     }
@@ -193,7 +202,7 @@ public final class ManagerServer implements AutoCloseable {
                 new OutdatedNetmapDetector(),
                 node.identity().node(),
                 fabric.clock());
-        ManagerServer server = new ManagerServer(context, settings, node);
+        ManagerServer server = new ManagerServer(context, settings, node, environment.agentLauncher());
         try {
             // Not earlier: a key file that does not belong to the cluster must not encrypt anything.
             directory.convertSecretFiles();
@@ -247,7 +256,9 @@ public final class ManagerServer implements AutoCloseable {
             resources.addFirst(StunServer.start(settings.bind(), settings.stunPort()));
         }
         if (settings.tunnel()) {
-            AgentLauncher.RunningAgent agent = environment.agentLauncher().start(node, settings);
+            AgentLauncher.RunningAgent agent = agentLauncher
+                    .get()
+                    .start(new LocalNodeStore(node), settings.localAddress().toString());
             resources.addFirst(agent);
             context.observedEndpoints().setSource(agent::observedEndpoint);
         }
@@ -326,9 +337,15 @@ public final class ManagerServer implements AutoCloseable {
     /** Deletes the WireGuard interfaces of a removed manager. A normal shutdown leaves the tunnels up. */
     private void tearDownInterfaces() {
         try {
-            InProcessAgentLauncher.tearDown(node);
-        } catch (IOException | NetworkConfigException e) {
+            tearDown(agentLauncher, node);
+        } catch (IOException | NetworkConfigException | IllegalStateException e) {
             LOGGER.log(Level.ERROR, e.getMessage());
+        }
+    }
+
+    private static void tearDown(Supplier<AgentLauncher> agentLauncher, IdentityStore node) throws IOException {
+        if (node.identity().interfaceName() != null) {
+            agentLauncher.get().tearDown(new LocalNodeStore(node));
         }
     }
 

@@ -7,13 +7,13 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.internal.Agent;
-import io.wgfabric.agent.internal.LocalNodeStore;
 import io.wgfabric.agent.internal.NodeClientFactory;
 import io.wgfabric.agent.internal.wireguard.ObservedInterfaceState;
 import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.internal.wireguard.WireGuardBackend;
 import io.wgfabric.agent.internal.wireguard.WireGuardChange;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.wire.JoinResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

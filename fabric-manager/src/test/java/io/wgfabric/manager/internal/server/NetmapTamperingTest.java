@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.internal.Agent;
-import io.wgfabric.agent.internal.LocalNodeStore;
 import io.wgfabric.agent.internal.wireguard.ObservedInterfaceState;
 import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.internal.wireguard.WireGuardBackend;
@@ -35,6 +34,7 @@ import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.NetmapDelta;
 import io.wgfabric.protocol.internal.netmap.NetmapSigner;
 import io.wgfabric.protocol.internal.netmap.SignedNetmapDelta;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

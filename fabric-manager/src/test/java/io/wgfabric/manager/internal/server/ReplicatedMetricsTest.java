@@ -3,12 +3,12 @@ package io.wgfabric.manager.internal.server;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.agent.internal.LocalNodeStore;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;

@@ -1,7 +1,5 @@
 package io.wgfabric.manager.internal.server;
 
-import io.wgfabric.agent.internal.JoinClient;
-import io.wgfabric.agent.internal.LocalNodeStore;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.NodeName;
@@ -13,7 +11,9 @@ import io.wgfabric.manager.internal.storage.PassphraseProvider;
 import io.wgfabric.manager.internal.storage.SealingKeyFile;
 import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
-import io.wgfabric.protocol.internal.storage.IdentityStore;
+import io.wgfabric.protocol.internal.node.AgentLauncher;
+import io.wgfabric.protocol.internal.node.JoinClient;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.wire.JoinResponse;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -69,19 +69,6 @@ public final class TestCluster implements AutoCloseable {
         return root.resolve(name);
     }
 
-    /** An agent launcher that always fails, because these tests run without tunnels. */
-    private static final class FailingAgentLauncher implements AgentLauncher {
-        @Override
-        public void check(ServerSettings settings) throws IOException {
-            throw new IOException("test managers do not support tunnels");
-        }
-
-        @Override
-        public RunningAgent start(IdentityStore node, ServerSettings settings) throws IOException {
-            throw new IOException("test managers do not support tunnels");
-        }
-    }
-
     static ManagerDependencies environment() {
         return environment(ReplicatedLogFactory::overTcp);
     }
@@ -93,7 +80,7 @@ public final class TestCluster implements AutoCloseable {
     private static ManagerDependencies environment(ReplicatedLogFactory logFactory, InstantSource clock) {
         // With a one-hour lifetime, certificates are renewed within a second of a CA change instead of half a minute.
         return new ManagerDependencies(
-                        TestHttpServerFactory.DEFAULT, logFactory, new FailingAgentLauncher(), clock, line -> {})
+                        TestHttpServerFactory.DEFAULT, logFactory, AgentLauncher::load, clock, line -> {})
                 .withCertificateLifetime(Duration.ofHours(1));
     }
 

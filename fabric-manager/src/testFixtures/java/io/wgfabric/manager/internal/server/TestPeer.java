@@ -2,7 +2,6 @@ package io.wgfabric.manager.internal.server;
 
 import static org.awaitility.Awaitility.await;
 
-import io.wgfabric.agent.internal.LocalNodeStore;
 import io.wgfabric.agent.internal.NodeClientFactory;
 import io.wgfabric.agent.internal.VerifiedNetmapStore;
 import io.wgfabric.api.common.NodeId;
@@ -14,6 +13,7 @@ import io.wgfabric.protocol.internal.crypto.SecretCipher;
 import io.wgfabric.protocol.internal.crypto.TrustBundle;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.NetmapVerifier;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -3,8 +3,7 @@ package io.wgfabric.peer.internal.node;
 import io.netty.util.NetUtil;
 import io.wgfabric.agent.internal.Agent;
 import io.wgfabric.agent.internal.ClusterLeaveClient;
-import io.wgfabric.agent.internal.JoinClient;
-import io.wgfabric.agent.internal.LocalNodeStore;
+import io.wgfabric.agent.internal.HostSettingsStore;
 import io.wgfabric.agent.internal.dns.InProcessResolver;
 import io.wgfabric.agent.internal.host.TunnelView;
 import io.wgfabric.agent.internal.wireguard.ObservedInterfaceState;
@@ -18,6 +17,8 @@ import io.wgfabric.peer.internal.socket.OverlaySockets;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import io.wgfabric.protocol.internal.node.JoinClient;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.AtomicFiles;
 import io.wgfabric.protocol.internal.storage.DirectoryLock;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
@@ -90,7 +91,7 @@ public final class UserspaceNode implements Closeable {
         this.ports = ports;
         this.netstack = netstack;
         backend = new NetstackBackend(netstack, reservations);
-        host = new NetstackHost(netstack, store.hostSettings());
+        host = new NetstackHost(netstack, new HostSettingsStore(store));
         callers = new CallerResolver(host.owners(), callerCache);
         sockets = new OverlaySockets(netstack, this::resolve);
     }
@@ -151,7 +152,7 @@ public final class UserspaceNode implements Closeable {
             throws IOException {
         var options = new JoinClient.JoinOptions(
                 token, NodeRole.PEER, name, null, ports.main(), ports.spare(), advertise, null, managers);
-        JoinResponse response = JoinClient.join(store, options, List.of(), onWait);
+        JoinResponse response = JoinClient.join(store, options, null, onWait);
         new UserspaceSettings(response.node().ephemeral(), false).save(store);
         return response;
     }

@@ -1,6 +1,6 @@
 package io.wgfabric.peer.internal.node;
 
-import io.wgfabric.agent.internal.LocalNodeStore;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.NodeDataFileName;
 import java.io.IOException;
 

@@ -1,10 +1,8 @@
-package io.wgfabric.agent.internal;
+package io.wgfabric.protocol.internal.node;
 
-import static io.wgfabric.agent.internal.TestFixtures.assertFailsWith;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
-import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -13,7 +11,6 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
@@ -37,6 +34,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -125,26 +123,6 @@ class LocalNodeStoreTest {
         try (Stream<Path> remaining = Files.list(temp.resolve("node"))) {
             assertEquals(List.of(), remaining.toList());
         }
-    }
-
-    @Test
-    void hostSettingsPersistUntilErase() throws IOException {
-        LocalNodeStore store = joined();
-        assertTrue(store.hostSettings().exitNode().isEmpty());
-        store.hostSettings().saveExitNode(new HostSettingsStore.ExitNodeSetting(NodeId.of(7)));
-        assertEquals(
-                NodeId.of(7), store().hostSettings().exitNode().orElseThrow().node());
-        store.hostSettings().saveExitNode(new HostSettingsStore.ExitNodeSetting(null));
-        assertNull(
-                store().hostSettings().exitNode().orElseThrow().node(), "a cleared exit node must be stored as null");
-        store.hostSettings().saveAdvertisedRoutes(List.of(Prefix.parse("10.3.1.0/24")));
-        store.hostSettings().saveRoutesWithoutSnat(List.of(Prefix.parse("0.0.0.0/0")));
-        store.hostSettings().saveDeclinedRoutes(List.of(Prefix.parse("::/0")));
-        assertEquals(List.of(Prefix.parse("0.0.0.0/0")), store().hostSettings().routesWithoutSnat());
-        assertEquals(List.of(Prefix.parse("::/0")), store().hostSettings().declinedRoutes());
-        store.hostSettings().saveDnsEnabled(false);
-        store.erase();
-        assertFalse(Files.exists(temp.resolve("node")));
     }
 
     @Test
@@ -277,5 +255,10 @@ class LocalNodeStoreTest {
     void directoryCreationErrorSuggestsDataOption() throws IOException {
         Path file = Files.writeString(temp.resolve("file"), "");
         assertFailsWith(IOException.class, "--data", () -> new LocalNodeStore(file.resolve("node")).beginJoin("hash"));
+    }
+
+    private static void assertFailsWith(Class<? extends Throwable> type, String messagePart, Executable action) {
+        String message = String.valueOf(assertThrows(type, action).getMessage());
+        assertTrue(message.contains(messagePart), message);
     }
 }

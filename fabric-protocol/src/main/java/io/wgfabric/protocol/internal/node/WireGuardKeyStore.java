@@ -1,4 +1,4 @@
-package io.wgfabric.agent.internal;
+package io.wgfabric.protocol.internal.node;
 
 import io.wgfabric.protocol.internal.crypto.PresharedKey;
 import io.wgfabric.protocol.internal.crypto.PrivateKey;
@@ -12,7 +12,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Stores the node's WireGuard private keys and pre-shared keys, in Base64. Each file must have only one writer. */
-final class WireGuardKeyStore {
+public final class WireGuardKeyStore {
     private record StoredKeys(
             String main,
             String spare,
@@ -37,7 +37,7 @@ final class WireGuardKeyStore {
         this.directory = directory;
     }
 
-    WireGuardKeys keys() throws IOException {
+    public WireGuardKeys keys() throws IOException {
         StoredKeys stored = directory.read(NodeDataFileName.WIREGUARD_KEYS, StoredKeys.class);
         try {
             return new WireGuardKeys(
@@ -50,14 +50,14 @@ final class WireGuardKeyStore {
         }
     }
 
-    void saveKeys(WireGuardKeys keys) throws IOException {
+    public void saveKeys(WireGuardKeys keys) throws IOException {
         String nextMain = keys.nextMain() == null ? null : encode(keys.nextMain());
         String nextSpare = keys.nextSpare() == null ? null : encode(keys.nextSpare());
         var stored = new StoredKeys(encode(keys.main()), encode(keys.spare()), nextMain, nextSpare);
         directory.write(NodeDataFileName.WIREGUARD_KEYS, stored);
     }
 
-    Map<PeerPair, PresharedKey> presharedKeys() throws IOException {
+    public Map<PeerPair, PresharedKey> presharedKeys() throws IOException {
         if (!directory.exists(NodeDataFileName.PRESHARED_KEYS)) {
             return Map.of();
         }
@@ -73,7 +73,7 @@ final class WireGuardKeyStore {
         return Map.copyOf(keys);
     }
 
-    void savePresharedKeys(Map<PeerPair, PresharedKey> keys) throws IOException {
+    public void savePresharedKeys(Map<PeerPair, PresharedKey> keys) throws IOException {
         StoredPresharedKey[] stored = keys.entrySet().stream()
                 .map(entry -> new StoredPresharedKey(
                         entry.getKey(),

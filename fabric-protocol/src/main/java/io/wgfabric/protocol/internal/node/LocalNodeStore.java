@@ -1,11 +1,14 @@
-package io.wgfabric.agent.internal;
+package io.wgfabric.protocol.internal.node;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.protocol.internal.crypto.CryptoException;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
 import io.wgfabric.protocol.internal.crypto.TrustBundle;
+import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.NetmapVerifier;
 import io.wgfabric.protocol.internal.netmap.SignedNetmap;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import io.wgfabric.protocol.internal.storage.NodeDataDirectory;
@@ -14,6 +17,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.security.KeyPair;
 import java.security.PrivateKey;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
@@ -31,7 +35,6 @@ public final class LocalNodeStore {
     private final IdentityStore identityStore;
     private final WireGuardKeyStore keyStore;
     private final NetmapCacheFile netmapFile;
-    private final HostSettingsStore hostSettings;
 
     public LocalNodeStore(Path directory) {
         this(new IdentityStore(directory));
@@ -42,14 +45,13 @@ public final class LocalNodeStore {
         directory = identityStore.directory();
         keyStore = new WireGuardKeyStore(directory);
         netmapFile = new NetmapCacheFile(directory);
-        hostSettings = new HostSettingsStore(directory);
     }
 
     public Path directory() {
         return directory.path();
     }
 
-    NodeDataDirectory files() {
+    public NodeDataDirectory files() {
         return directory;
     }
 
@@ -57,16 +59,12 @@ public final class LocalNodeStore {
         return identityStore;
     }
 
-    WireGuardKeyStore keyStore() {
+    public WireGuardKeyStore keyStore() {
         return keyStore;
     }
 
     public NetmapCacheFile netmapFile() {
         return netmapFile;
-    }
-
-    public HostSettingsStore hostSettings() {
-        return hostSettings;
     }
 
     public boolean hasJoined() {
@@ -81,8 +79,34 @@ public final class LocalNodeStore {
         return keyStore.keys().publicKeys();
     }
 
-    Set<PublicKey> wireGuardPublicKeys() throws IOException {
+    public Set<PublicKey> wireGuardPublicKeys() throws IOException {
         return keyStore.keys().allPublic();
+    }
+
+    /** Returns the node's stored netmap, or throws if it is missing or cannot be verified. */
+    public Netmap netmap() throws IOException {
+        try {
+            return restoreNetmap(InstantSource.system());
+        } catch (CryptoException e) {
+            throw new IOException("cannot verify the stored netmap; run the agent to fetch a new one", e);
+        }
+    }
+
+    /**
+     * Like {@link #netmap}, for a caller that can do without an unverifiable netmap.
+     *
+     * @throws CryptoException if the netmap cannot be verified
+     */
+    public Netmap restoreNetmap(InstantSource clock) throws IOException {
+        SignedNetmap stored = netmapFile
+                .read()
+                .orElseThrow(() -> new IOException("this node has not received its network configuration yet;"
+                        + " start it with 'fabric peer run' if it is stopped, or run 'fabric node approve'"
+                        + " if it is pending approval"));
+        return new NetmapVerifier(identity().cluster(), identityStore::trustedCas, clock)
+                .restore(stored)
+                .verified()
+                .netmap();
     }
 
     boolean isJoining() {

@@ -1,4 +1,4 @@
-package io.wgfabric.agent.internal;
+package io.wgfabric.protocol.internal.node;
 
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.protocol.internal.netmap.SignedNetmap;
@@ -55,7 +55,7 @@ public final class NetmapCacheFile {
                 new SignedNetmap(text.substring(0, end), completeLines.lines().toList()));
     }
 
-    Optional<Instant> modifiedAt() throws IOException {
+    public Optional<Instant> modifiedAt() throws IOException {
         try {
             return Optional.of(Files.getLastModifiedTime(directory.resolve(NodeDataFileName.NETMAP))
                     .toInstant());
@@ -67,7 +67,7 @@ public final class NetmapCacheFile {
     /**
      * Stores a netmap and its version. The version has its own file, so that a corrupt netmap cannot enable a rollback.
      */
-    synchronized void save(SignedNetmap netmap, StateVersion version) throws IOException {
+    public synchronized void save(SignedNetmap netmap, StateVersion version) throws IOException {
         write(netmap);
         directory.write(NodeDataFileName.LATEST_VERSION, version);
     }
@@ -82,7 +82,7 @@ public final class NetmapCacheFile {
      * Records the length of the valid data in the netmap file. That is the serialized size of the given netmap. The
      * next delta overwrites anything after it.
      */
-    synchronized void markValidPrefix(SignedNetmap netmap) {
+    public synchronized void markValidPrefix(SignedNetmap netmap) {
         baseLength = netmap.base().length() + 1L;
         validLength = serialize(netmap).length;
     }
@@ -94,7 +94,7 @@ public final class NetmapCacheFile {
     }
 
     /** Appends an incremental netmap update to the file and syncs it to disk. */
-    synchronized void appendDelta(String line) throws IOException {
+    public synchronized void appendDelta(String line) throws IOException {
         if (validLength == 0) {
             throw new IOException("cannot save an incremental netmap update: no full netmap is stored on disk yet");
         }
@@ -119,19 +119,19 @@ public final class NetmapCacheFile {
         verifiedAtJoin = Map.of(signed, verified);
     }
 
-    synchronized Optional<VerifiedNetmap> pollVerified(SignedNetmap stored) {
+    public synchronized Optional<VerifiedNetmap> pollVerified(SignedNetmap stored) {
         Optional<VerifiedNetmap> verified = Optional.ofNullable(verifiedAtJoin.get(stored));
         verifiedAtJoin = Map.of();
         return verified;
     }
 
     /** Returns the total size of the deltas as a multiple of the full netmap's size. */
-    synchronized double deltaRatio() {
+    public synchronized double deltaRatio() {
         return baseLength == 0 ? 0 : (double) (validLength - baseLength) / Math.max(baseLength, MIN_BASE_BYTES);
     }
 
     /** Returns the latest netmap version that this node has ever accepted. */
-    StateVersion latestVersion() throws IOException {
+    public StateVersion latestVersion() throws IOException {
         StateVersion saved = directory.exists(NodeDataFileName.LATEST_VERSION)
                 ? directory.read(NodeDataFileName.LATEST_VERSION, StateVersion.class)
                 : StateVersion.NONE;

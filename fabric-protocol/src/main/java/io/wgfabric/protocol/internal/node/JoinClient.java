@@ -1,7 +1,5 @@
-package io.wgfabric.agent.internal;
+package io.wgfabric.protocol.internal.node;
 
-import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
-import io.wgfabric.agent.internal.underlay.LocalSubnets;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
@@ -9,6 +7,7 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
@@ -38,7 +37,7 @@ import java.security.KeyPair;
 import java.security.cert.X509Certificate;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.Set;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -88,34 +87,30 @@ public final class JoinClient {
         }
     }
 
+    /** Checks that the host can run a WireGuard interface. Only the agent knows what that takes. */
+    public interface HostCheck {
+        /** Throws an unchecked exception if the interface cannot be created, or cannot serve the address pools. */
+        void requireUsable(String interfaceName, List<Prefix> pools);
+    }
+
     private JoinClient() {}
+
+    /** Joins a node that has no interface on the host, and fails if no manager is reachable. */
+    public static JoinResponse join(LocalNodeStore store, JoinOptions options) throws IOException {
+        return join(store, options, null, null);
+    }
 
     /**
      * Joins the cluster and stores the node's identity. Does not bring up the interface.
      *
+     * @param host required if the options name an interface
+     * @param onWait if not null, the join waits indefinitely for a manager, and periodically reports which ones it tries
      * @throws ControlPlaneException if the cluster rejects the join or is unreachable
      * @throws IOException if the data directory cannot be written or already belongs to a joined node
      * @throws NetworkConfigException if WireGuard is unavailable on this host
      */
-    public static JoinResponse join(LocalNodeStore store, JoinOptions options) throws IOException {
-        return join(store, options, LocalSubnets.attached(), null);
-    }
-
-    /**
-     * Joins the cluster, waiting indefinitely for a manager to become reachable.
-     *
-     * @param onWait periodically receives a message that lists the managers being tried
-     */
-    public static JoinResponse join(LocalNodeStore store, JoinOptions options, Consumer<String> onWait)
-            throws IOException {
-        return join(store, options, LocalSubnets.attached(), onWait);
-    }
-
     public static JoinResponse join(
-            LocalNodeStore store,
-            JoinOptions options,
-            List<LocalSubnets.AttachedAddress> attached,
-            @Nullable Consumer<String> onWait)
+            LocalNodeStore store, JoinOptions options, @Nullable HostCheck host, @Nullable Consumer<String> onWait)
             throws IOException {
         if (store.hasJoined()) {
             throw new IOException(
@@ -130,11 +125,10 @@ public final class JoinClient {
         JoinToken token = parseToken(options);
         ProxySettings proxies = ProxySettings.forRole(options.role());
         if (options.interfaceName() != null) {
-            requireNoOverlap(token, attached, WireGuardBackendFactory.interfaceNames(options.interfaceName()));
             if (options.advertise() != null) {
                 UnderlayAddressFinder.requireOutsidePools(options.advertise(), token.pools());
             }
-            WireGuardBackendFactory.requireCreatable(options.interfaceName());
+            Objects.requireNonNull(host, "host").requireUsable(options.interfaceName(), token.pools());
             UdpPortAvailabilityChecker.requireFreeWireGuard(options.mainPort(), options.sparePort());
         }
         RequestId recordedId = null;
@@ -173,17 +167,6 @@ public final class JoinClient {
         } catch (IOException e) {
             LOGGER.log(
                     Level.WARNING, "Cannot clean up {0} after the failed join: {1}", store.directory(), e.getMessage());
-        }
-    }
-
-    /** Fails if an overlay address pool in the join token overlaps a subnet attached to this host. */
-    private static void requireNoOverlap(
-            JoinToken token, List<LocalSubnets.AttachedAddress> attached, Set<String> overlayInterfaces) {
-        List<LocalSubnets.PoolOverlap> overlaps = LocalSubnets.overlaps(token.pools(), attached, overlayInterfaces);
-        if (!overlaps.isEmpty()) {
-            String advice = "; remove that subnet from this host, or choose another"
-                    + " --pool for the cluster (the token was not used)";
-            throw new ControlPlaneException(409, "pool-overlap", overlaps.get(0).text() + advice);
         }
     }
 

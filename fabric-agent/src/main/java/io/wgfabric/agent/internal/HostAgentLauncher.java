@@ -1,0 +1,44 @@
+package io.wgfabric.agent.internal;
+
+import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
+import io.wgfabric.agent.internal.dns.DnsConfigurator;
+import io.wgfabric.agent.internal.underlay.LocalSubnets;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.protocol.internal.node.AgentLauncher;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
+import java.io.IOException;
+import java.util.List;
+import java.util.Set;
+
+/** Runs the agent on the operating system's network stack. A manager finds this class with a service loader. */
+public final class HostAgentLauncher implements AgentLauncher {
+    /** Creates a launcher, which has no state. */
+    public HostAgentLauncher() {}
+
+    @Override
+    public void requireWireGuard(String interfaceName) {
+        WireGuardBackendFactory.open(interfaceName, Set.of());
+    }
+
+    @Override
+    public void requireUsable(String interfaceName, List<Prefix> pools) {
+        LocalSubnets.requireNoOverlap(
+                pools, LocalSubnets.attached(), WireGuardBackendFactory.interfaceNames(interfaceName));
+        WireGuardBackendFactory.requireCreatable(interfaceName);
+    }
+
+    @Override
+    public void withdrawNames(String interfaceName, List<String> endpoints) {
+        DnsConfigurator.withdrawNames(interfaceName, endpoints);
+    }
+
+    @Override
+    public RunningAgent start(LocalNodeStore store, String localManager) throws IOException {
+        return Agent.start(store, List.of(localManager));
+    }
+
+    @Override
+    public void tearDown(LocalNodeStore store) throws IOException {
+        ClusterLeaveClient.tearDown(store);
+    }
+}
