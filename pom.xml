@@ -728,9 +728,9 @@
                   <!-- The records in the signatures of FabricClient. -->
                   <include>io.wgfabric.core.wire.Api*</include>
                   <include>io.wgfabric.core.wire.*Info*</include>
-                  <include>io.wgfabric.protocol.internal.wire.AgentlessDeviceMessages*</include>
-                  <include>io.wgfabric.protocol.internal.wire.ApiProblemType</include>
-                  <include>io.wgfabric.protocol.internal.wire.StatusResponse*</include>
+                  <include>io.wgfabric.core.internal.service.AgentlessDeviceMessages*</include>
+                  <include>io.wgfabric.api.ApiProblemType</include>
+                  <include>io.wgfabric.manager.client.model.StatusResponse*</include>
                   <include>io.wgfabric.javalin.http.FabricPlugin*</include>
                   <include>io.wgfabric.core.EmbeddedFabric*</include>
                   <include>io.wgfabric.core.Tenant*</include>
@@ -739,8 +739,8 @@
                   <include>io.wgfabric.core.Config*</include>
                   <include>io.wgfabric.core.NodeConfig*</include>
                   <include>io.wgfabric.core.AuditVerifier*</include>
-                  <include>io.wgfabric.core.internal.codec.Jackson2Module*</include>
-                  <include>io.wgfabric.core.internal.codec.Jackson3Module*</include>
+                  <include>io.wgfabric.core.json.Jackson2Module*</include>
+                  <include>io.wgfabric.core.json.Jackson3Module*</include>
                 </includes>
                 <excludes>
                   <exclude>io.wgfabric.manager.client.FabricClient#using(io.wgfabric.protocol.internal.client.ControlPlaneClient)</exclude>

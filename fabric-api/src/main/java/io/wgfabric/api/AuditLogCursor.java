@@ -1,7 +1,7 @@
 package io.wgfabric.api;
 
 /**
- * A position in the audit log, from which {@link Fabric#changesAfter} resumes. A cursor is valid on every manager and
+ * A position in the audit log, from which {@code AuditLog.changesAfter} resumes. A cursor is valid on every manager and
  * across restarts, so an application can store its text form together with its own progress. Immutable.
  *
  * @param epoch the cluster epoch, at least 1; see {@code StateVersion}

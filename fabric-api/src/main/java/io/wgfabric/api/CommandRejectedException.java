@@ -1,7 +1,7 @@
 package io.wgfabric.api;
 
 /**
- * Thrown for a rejected command or request, such as by {@link CommandOutcome#orThrow}. A retry of a command with the same
+ * Thrown for a rejected command or request. A retry of a command with the same
  * request ID fails again.
  */
 public final class CommandRejectedException extends RuntimeException {

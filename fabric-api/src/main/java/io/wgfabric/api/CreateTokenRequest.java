@@ -1,9 +1,9 @@
 package io.wgfabric.api;
 
-import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.common.TextOf;
+import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.TextOf;
 import io.wgfabric.api.net.Address;
 import java.time.Duration;
 import java.time.Instant;
@@ -143,7 +143,7 @@ public record CreateTokenRequest(
             return this;
         }
 
-        /** Requires each node that joins to be approved with {@link Command.ApproveNode}. */
+        /** Requires each node that joins to be approved with {@code Membership.approve}. */
         public Builder needsApproval() {
             needsApproval = true;
             return this;

@@ -3,15 +3,15 @@ package io.wgfabric.api;
 import java.util.List;
 
 /**
- * A batch of token and node events, as returned by {@link Fabric#changesAfter}. Immutable.
+ * A batch of token and node events, as returned by {@code AuditLog.changesAfter}. Immutable.
  *
  * @param events the events in commit order; empty if no command in the batch affected a token or node
  * @param next the cursor to pass to the next call
  * @param missed whether events were lost because the cursor is more than {@code ClusterLimits.MAX_AUDIT_ENTRIES}
- *     entries old or predates a recovery. If so, {@code events} is empty: resynchronize from {@link Fabric#view()} and
+ *     entries old or predates a recovery. If so, {@code events} is empty: resynchronize from {@code Membership.list} and
  *     continue from {@code next}
  */
-public record EventBatch(List<Event> events, AuditLogCursor next, boolean missed) {
+public record EventBatch(List<ChangeEvent> events, AuditLogCursor next, boolean missed) {
     public EventBatch {
         events = List.copyOf(events);
     }

@@ -1,4 +1,4 @@
-/** The public API of WireGuard Fabric. Start at {@link io.wgfabric.api.Fabric}. */
+/** The public API of WireGuard Fabric. Start at {@link io.wgfabric.core.internal.command.Fabric}. */
 @NullMarked
 package io.wgfabric.api;
 

@@ -10,8 +10,8 @@ import io.wgfabric.agent.internal.LocalNodeStatus;
 import io.wgfabric.agent.internal.NodeClientFactory;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.internal.TunnelStatus;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.TunnelStatus;
 import io.wgfabric.cli.admin.NodeCommand;
 import io.wgfabric.cli.logging.ConsoleLogging;
 import io.wgfabric.cli.output.ConfirmationPrompt;
@@ -25,7 +25,7 @@ import io.wgfabric.manager.internal.storage.DataDirectory;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
-import io.wgfabric.protocol.internal.wire.ApiRequests;
+import io.wgfabric.protocol.internal.wire.SetRoutesRequest;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -357,8 +357,8 @@ final class PeerCommand {
             }
             List<Prefix> withoutSnat =
                     routesWithoutSnat(store, subnets.stream().map(Prefix::parse).toList());
-            var body = new ApiRequests.SetRoutesRequest(
-                    advertised.stream().map(Prefix::parse).toList());
+            var body =
+                    new SetRoutesRequest(advertised.stream().map(Prefix::parse).toList());
             NodeClientFactory.of(store)
                     .call("PUT", "/v1/nodes/" + identity.node() + "/offered-routes", body, String.class);
             new HostSettingsStore(store).saveRoutesWithoutSnat(withoutSnat);

@@ -1,8 +1,8 @@
 package io.wgfabric.cli;
 
+import io.wgfabric.manager.client.model.NodeInfo;
+import io.wgfabric.manager.client.model.StatusResponse;
 import io.wgfabric.protocol.internal.codec.Json;
-import io.wgfabric.protocol.internal.wire.NodeInfo;
-import io.wgfabric.protocol.internal.wire.StatusResponse;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.ObjectReader;
 

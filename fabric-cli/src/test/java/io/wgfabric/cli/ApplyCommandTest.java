@@ -6,16 +6,16 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.internal.NodeClientFactory;
-import io.wgfabric.api.Cluster;
-import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.DnsSettings;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Operator;
+import io.wgfabric.api.internal.state.Topology;
 import io.wgfabric.api.net.DnsRecord;
-import io.wgfabric.api.net.DnsSettings;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.Topology;
-import io.wgfabric.api.security.Operator;
 import io.wgfabric.cli.admin.DeclarativeClusterConfig;
 import io.wgfabric.cli.support.InputFile;
 import io.wgfabric.manager.internal.server.ClusterTestBase;
@@ -23,7 +23,7 @@ import io.wgfabric.manager.internal.server.ManagerServer;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.node.JoinClient;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
-import io.wgfabric.protocol.internal.wire.ApiRequests;
+import io.wgfabric.protocol.internal.wire.SetRoutesRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -80,7 +80,7 @@ class ApplyCommandTest extends ClusterTestBase {
                         token, NodeRole.PEER, new NodeName(name), null, 51_820, 51_821, "127.0.0.1", null));
         List<Prefix> routes = Stream.of(advertised).map(Prefix::parse).toList();
         String path = "/v1/nodes/" + name + "/offered-routes";
-        NodeClientFactory.of(store).call("PUT", path, new ApiRequests.SetRoutesRequest(routes), String.class);
+        NodeClientFactory.of(store).call("PUT", path, new SetRoutesRequest(routes), String.class);
     }
 
     private String createToken(ManagerServer manager, String... options) {

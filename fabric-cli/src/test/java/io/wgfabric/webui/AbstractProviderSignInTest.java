@@ -12,7 +12,7 @@ import com.microsoft.playwright.PlaywrightException;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import io.wgfabric.cli.RootCommand;
 import io.wgfabric.cli.support.ApiClientOptions;
-import io.wgfabric.manager.client.FabricClient;
+import io.wgfabric.manager.internal.client.RestFabricClient;
 import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -214,7 +214,7 @@ abstract class AbstractProviderSignInTest<P extends IdentityProviderProcess> {
         assertContains("1 change applied", applyFile(export.replace("client_secret_basic", "client_secret_post")));
 
         assertContains("Signed in as bob with role viewer.", signInTerminal("bob"));
-        FabricClient.open(fabric.adminFile()).rotateSealingKey();
+        RestFabricClient.open(fabric.adminFile()).rotateSealingKey();
         assertContains("m2 can use", doctor());
         assertContains("keys have changed", statusAsUser());
     }

@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
-import io.wgfabric.api.Command;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.internal.TunnelStatus;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.TunnelStatus;
+import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.state.InternalCommand;
 import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
 import io.wgfabric.protocol.internal.codec.Json;

@@ -1,26 +1,27 @@
 package io.wgfabric.webui;
 
-import io.wgfabric.api.Command;
-import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.internal.TunnelStatus;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.KeyRotation;
+import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.InterfaceSlot;
-import io.wgfabric.api.node.KeyRotation;
-import io.wgfabric.api.node.TunnelStatus;
 import io.wgfabric.api.policy.AccessPolicy;
-import io.wgfabric.api.security.Operator;
+import io.wgfabric.api.security.AccessLevel;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.crypto.OperatorCredential;
 import io.wgfabric.core.internal.state.InternalCommand;
-import io.wgfabric.javalin.http.RestServer;
+import io.wgfabric.javalin.internal.RestServer;
 import io.wgfabric.manager.internal.server.ManagerDependencies;
 import io.wgfabric.manager.internal.server.ManagerServer;
 import io.wgfabric.manager.internal.server.ReplicatedLogFactory;
 import io.wgfabric.manager.internal.server.TestCluster;
 import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.protocol.internal.codec.Json;
-import io.wgfabric.protocol.internal.crypto.OperatorCredential;
 import io.wgfabric.protocol.internal.crypto.PrivateKey;
 import io.wgfabric.protocol.internal.node.AgentLauncher;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
@@ -124,7 +125,7 @@ final class BrowserTestCluster implements AutoCloseable {
     }
 
     /** Creates an operator and returns its credential file. */
-    Path createOperator(Operator.AccessLevel access) throws IOException {
+    Path createOperator(AccessLevel access) throws IOException {
         OperatorCredential credential = OperatorCredential.generate();
         submit(new Command.CreateOperator(
                 new Operator(credential.id(), access.text() + "-1", access, credential.hash())));

@@ -7,8 +7,8 @@ import static io.wgfabric.webui.BrowserTestActions.row;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.microsoft.playwright.Locator;
-import io.wgfabric.api.Command;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.core.internal.command.Command;
 import org.junit.jupiter.api.Test;
 
 /** Tests the audit log and metrics pages. */

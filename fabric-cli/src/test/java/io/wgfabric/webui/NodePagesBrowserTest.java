@@ -6,12 +6,12 @@ import static io.wgfabric.webui.BrowserTestActions.navigate;
 import static io.wgfabric.webui.BrowserTestActions.row;
 
 import com.microsoft.playwright.Locator;
-import io.wgfabric.api.Command;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.state.InternalCommand;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -3,7 +3,8 @@ package io.wgfabric.webui;
 import io.wgfabric.agent.internal.NodeClientFactory;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.node.TunnelStatus;
+import io.wgfabric.api.internal.TunnelStatus;
+import io.wgfabric.api.node.TrafficStats;
 import io.wgfabric.manager.internal.server.TestCluster;
 import io.wgfabric.protocol.internal.BuildVersion;
 import io.wgfabric.protocol.internal.Timing;
@@ -119,8 +120,8 @@ final class SimulatedNodes implements AutoCloseable {
                 .filter(report ->
                         report.via() != null || (report.handshakeSeconds() != null && report.handshakeSeconds() <= 180))
                 .count();
-        Heartbeat.TrafficStats traffic = new Heartbeat.TrafficStats(
-                newest, oldest, MEGABYTE * (1 + name.length()) * (round + 1), MEGABYTE * (round + 2));
+        TrafficStats traffic =
+                new TrafficStats(newest, oldest, MEGABYTE * (1 + name.length()) * (round + 1), MEGABYTE * (round + 2));
         String version = BuildVersion.text();
         return new Heartbeat(
                 1, new Revision(1), Revision.ZERO, version, BACKEND, live, traffic, null, null, null, null, sample);

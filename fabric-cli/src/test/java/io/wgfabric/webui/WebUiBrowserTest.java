@@ -11,13 +11,13 @@ import com.microsoft.playwright.Page;
 import com.microsoft.playwright.Route;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import com.microsoft.playwright.options.AriaRole;
-import io.wgfabric.api.Command;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.security.Operator;
+import io.wgfabric.api.security.AccessLevel;
+import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.manager.internal.devices.QrDecoder;
+import io.wgfabric.manager.internal.rest.messages.ApiResponses;
 import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
-import io.wgfabric.protocol.internal.wire.ApiResponses;
 import java.io.ByteArrayInputStream;
 import java.net.URI;
 import java.nio.file.Files;
@@ -235,7 +235,7 @@ class WebUiBrowserTest {
                 browser,
                 HeadlessBrowser.DisplayProfile.LIGHT,
                 fabric.port(),
-                fabric.createOperator(Operator.AccessLevel.VIEWER));
+                fabric.createOperator(AccessLevel.VIEWER));
         assertThat(page.locator("#who")).containsText("(viewer)");
         for (String view : BrowserTestActions.VIEWS) {
             BrowserTestActions.navigate(page, view);

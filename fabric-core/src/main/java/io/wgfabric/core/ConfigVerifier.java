@@ -1,10 +1,12 @@
 package io.wgfabric.core;
 
 import io.wgfabric.api.CommandRejectedException;
+import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.core.internal.service.DefaultNodeConfig;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.PinnedNetmapVerifier;
@@ -71,7 +73,7 @@ public final class ConfigVerifier {
         }
         signatures = result.next();
         latest = netmap.stateVersion();
-        return new NodeConfig(netmap, self, compact);
+        return new DefaultNodeConfig(netmap, self, compact);
     }
 
     /** Returns the CA pin that verifies the last accepted configuration. It changes when the CA is rotated. */
@@ -80,6 +82,7 @@ public final class ConfigVerifier {
     }
 
     private CommandRejectedException rejected(String cause) {
-        return RequestExecutor.rejection(Reason.INVALID, "rejected a configuration for node " + node + ": " + cause);
+        return new CommandRejectedException(
+                new CommandRejection(Reason.INVALID, "rejected a configuration for node " + node + ": " + cause));
     }
 }

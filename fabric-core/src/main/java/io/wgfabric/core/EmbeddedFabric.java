@@ -1,35 +1,11 @@
 package io.wgfabric.core;
 
-import io.wgfabric.api.Command;
-import io.wgfabric.api.CommandOutcome;
-import io.wgfabric.api.CommandRejection;
-import io.wgfabric.api.Fabric;
-import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.ClusterId;
-import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Authorizer;
-import io.wgfabric.api.security.Operator;
-import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
-import io.wgfabric.core.internal.log.ReplicatedLog;
-import io.wgfabric.core.internal.log.ReplicatedLogException;
-import io.wgfabric.core.internal.manager.ClusterKeyring;
-import io.wgfabric.core.internal.manager.NetmapPublisher;
-import io.wgfabric.core.internal.manager.RejectedRequestAuditor;
-import io.wgfabric.core.internal.replica.FabricStateReplica;
-import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
-import io.wgfabric.protocol.internal.crypto.OperatorCredential;
-import io.wgfabric.protocol.internal.crypto.SecretCipher;
-import java.security.SecureRandom;
+import io.wgfabric.core.internal.command.Fabric;
+import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.locks.LockSupport;
 
 /**
  * The entry point for managing a cluster from within an application, without HTTP or root privileges. It provides join
@@ -49,205 +25,39 @@ import java.util.concurrent.locks.LockSupport;
  *   <li>Actions chained to a stage may run on a thread of the fabric and must not block.
  * </ul>
  */
-public final class EmbeddedFabric implements AutoCloseable {
-    private static final long RETRY_NANOS = 50_000_000;
-
-    private final FabricStateReplica fabric;
-    private final ClusterKeyring keyring;
-    private final NetmapPublisher netmaps;
-    private final RejectedRequestAuditor rejections;
-    private final TokenIssuer tokens;
-    private final Ipam ipam;
-    private final ConfigProvider configs;
-    private final RequestExecutor requests;
-    private final NodeJoinService admission;
-
-    /** Creates an instance from a manager's components. Applications use the manager or {@link #inMemory} instead. */
-    public EmbeddedFabric(
-            FabricStateReplica fabric,
-            ClusterKeyring keyring,
-            NetmapPublisher netmaps,
-            RejectedRequestAuditor rejections,
-            NodeJoinService admission) {
-        this.fabric = fabric;
-        this.keyring = keyring;
-        this.netmaps = netmaps;
-        this.rejections = rejections;
-        this.admission = admission;
-        requests = new RequestExecutor(fabric);
-        tokens = new TokenIssuer(fabric, keyring);
-        ipam = new Ipam(requests);
-        configs = new ConfigProvider(fabric, requests, keyring);
-    }
-
-    private static EmbeddedFabric of(FabricStateReplica fabric, Bytes sealingKey) {
-        SecretCipher sealer = new SecretCipher(sealingKey.toArray());
-        ClusterKeyring keyring =
-                ClusterKeyring.tracking(fabric::view, view -> sealer, CertificateAuthority.NODE_CERT_LIFETIME);
-        NetmapPublisher netmaps = NetmapPublisher.of(fabric, keyring);
-        RejectedRequestAuditor rejections = new RejectedRequestAuditor();
-        NodeJoinService admission = new NodeJoinService(
-                fabric, keyring, netmaps, rejections, view -> sealingKey, fabric.clock(), node -> false);
-        return new EmbeddedFabric(fabric, keyring, netmaps, rejections, admission);
-    }
-
+public interface EmbeddedFabric extends AutoCloseable {
     /** Creates an in-memory cluster whose state is lost when the process exits. */
-    public static EmbeddedFabric inMemory(List<Prefix> pools) {
+    static EmbeddedFabric inMemory(List<Prefix> pools) {
         return inMemory(pools, InstantSource.system());
     }
 
     /** Creates an in-memory cluster that uses the given clock, such as a fake clock in a test. */
-    public static EmbeddedFabric inMemory(List<Prefix> pools, InstantSource clock) {
-        return open(new InMemoryReplicatedLog(), pools, Bytes.of(SecretCipher.generateKey()), clock);
-    }
-
-    /**
-     * Opens the cluster state stored in the given Raft log. Bootstraps a new cluster if none exists. Blocks until the
-     * bootstrap commits or the existing state has been replicated from other members.
-     *
-     * @param pools the address pools of a new cluster; ignored if one exists
-     * @param sealingKey the 32-byte key that encrypts the cluster's secrets; store it separately from the log
-     * @throws io.wgfabric.api.CommandRejectedException if the pools are invalid
-     * @throws io.wgfabric.protocol.internal.crypto.CryptoException if the sealing key does not match the existing cluster
-     * @throws ReplicatedLogException if no quorum responds within {@link FabricStateReplica#TIMEOUT}
-     */
-    public static EmbeddedFabric open(ReplicatedLog log, List<Prefix> pools, Bytes sealingKey, InstantSource clock) {
-        FabricStateReplica fabric = FabricStateReplica.open(log, clock);
-        try {
-            if (needsBootstrap(fabric)) {
-                bootstrap(fabric, pools, sealingKey, clock);
-            }
-            return of(fabric, sealingKey);
-        } catch (RuntimeException e) {
-            fabric.close();
-            throw e;
-        }
-    }
-
-    /**
-     * Returns whether the cluster still needs to be created. A quorum must confirm that it does not exist. Retries
-     * while members connect.
-     */
-    private static boolean needsBootstrap(Fabric fabric) {
-        long deadline = System.nanoTime() + FabricStateReplica.TIMEOUT.toNanos();
-        while (fabric.view().cluster().isEmpty()) {
-            try {
-                return fabric.freshView().toCompletableFuture().join().cluster().isEmpty();
-            } catch (CompletionException e) {
-                boolean noQuorum =
-                        e.getCause() instanceof ReplicatedLogException logException && logException.isNoQuorum();
-                if (!noQuorum || Thread.currentThread().isInterrupted() || System.nanoTime() - deadline > 0) {
-                    throw unwrap(e);
-                }
-                LockSupport.parkNanos(RETRY_NANOS);
-            }
-        }
-        return false;
-    }
-
-    private static RuntimeException unwrap(CompletionException e) {
-        return e.getCause() instanceof RuntimeException cause ? cause : e;
-    }
-
-    private static void bootstrap(Fabric fabric, List<Prefix> pools, Bytes sealingKey, InstantSource clock) {
-        ClusterId cluster = ClusterId.of(new SecureRandom().nextLong());
-        OperatorCredential unusedCredential = OperatorCredential.generate();
-        Operator admin =
-                new Operator(unusedCredential.id(), "application", Operator.AccessLevel.ADMIN, unusedCredential.hash());
-        Actor actor = Actor.system("bootstrap");
-        SecretCipher cipher = new SecretCipher(sealingKey.toArray());
-        Command command = ClusterKeyring.bootstrap(cluster, pools, cipher, admin, clock.instant());
-        CommandOutcome outcome = await(fabric.submit(actor, new RequestId("bootstrap:" + cluster), command));
-        if (outcome instanceof CommandOutcome.Rejected rejected
-                && rejected.rejection().reason() == CommandRejection.Reason.ALREADY_BOOTSTRAPPED) {
-            // Another member bootstrapped first, and its cluster has been replicated here.
-            return;
-        }
-        outcome.orThrow();
-    }
-
-    private static CommandOutcome await(CompletionStage<CommandOutcome> stage) {
-        try {
-            return stage.toCompletableFuture().join();
-        } catch (CompletionException e) {
-            throw unwrap(e);
-        }
+    static EmbeddedFabric inMemory(List<Prefix> pools, InstantSource clock) {
+        return DefaultEmbeddedFabric.inMemory(pools, clock);
     }
 
     /** Returns the API for submitting commands, reading the cluster state and watching for changes. */
-    public Fabric fabric() {
-        return fabric;
-    }
+    Fabric fabric();
 
     /**
      * Returns the named tenant, an isolated group of peers. The tenant is created when its first token is issued.
      *
      * @throws IllegalArgumentException unless the name is 1 to 56 characters of {@code A-Z a-z 0-9 . _ -}
      */
-    public Tenant tenant(String name) {
-        return new Tenant(fabric, requests, tokens, name);
-    }
+    Tenant tenant(String name);
 
-    /** Sets a callback that can veto subsequent changes to the cluster. Denials are counted in {@link #rejections}. */
-    public void setAuthorizer(Authorizer authorizer) {
-        fabric.setAuthorizer(attempt -> authorizer.allow(attempt).thenApply(allowed -> {
-            if (!allowed) {
-                String from = attempt.actor().from();
-                rejections.record(attempt.action(), CommandRejection.Reason.NOT_ALLOWED, from);
-            }
-            return allowed;
-        }));
-    }
+    /** Sets a callback that can veto subsequent changes to the cluster. A manager audits the denials. */
+    void setAuthorizer(Authorizer authorizer);
 
     /** Returns the API for join tokens. */
-    public TokenIssuer tokens() {
-        return tokens;
-    }
+    TokenIssuer tokens();
 
     /** Returns the API for IP address management: pools, leases and reservations. */
-    public Ipam ipam() {
-        return ipam;
-    }
+    Ipam ipam();
 
     /** Returns the API for the signed configurations of nodes. */
-    public ConfigProvider configs() {
-        return configs;
-    }
-
-    /** Returns the service that handles join requests. It is not part of the stable API. */
-    public NodeJoinService admission() {
-        return admission;
-    }
-
-    /**
-     * Returns the revision of the configuration that this manager serves to an active node's agent. A change that does not
-     * affect the node leaves it as it is. Reads the local state.
-     */
-    public Revision publishedRevision(NodeId node) {
-        return netmaps.at(fabric.view(), node, StateVersion.NONE)
-                .orElseThrow()
-                .netmap()
-                .revision();
-    }
-
-    NetmapPublisher netmaps() {
-        return netmaps;
-    }
-
-    ClusterKeyring keyring() {
-        return keyring;
-    }
-
-    /**
-     * Returns the counters of rejected requests. They cover requests that never became commands. {@link
-     * RejectedRequestAuditor#flush} writes them to the audit log.
-     */
-    public RejectedRequestAuditor rejections() {
-        return rejections;
-    }
+    ConfigProvider configs();
 
     @Override
-    public void close() {
-        fabric.close();
-    }
+    void close();
 }

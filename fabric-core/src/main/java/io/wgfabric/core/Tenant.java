@@ -1,20 +1,11 @@
 package io.wgfabric.core;
 
-import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CreateTokenRequest;
-import io.wgfabric.api.Fabric;
-import io.wgfabric.api.common.ClusterLimits;
-import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.node.Node;
+import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.internal.state.InternalCommand;
-import io.wgfabric.core.internal.state.TenantIsolationHandler;
-import io.wgfabric.protocol.internal.access.ClusterServices;
 import java.util.List;
-import java.util.Objects;
-import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -24,29 +15,12 @@ import java.util.concurrent.CompletionStage;
  * policy; from then on, traffic that no rule allows is denied. A cluster therefore has at most
  * {@link ClusterLimits#MAX_POLICY_RULES} tenants.
  */
-public final class Tenant {
-    private final Fabric fabric;
-    private final RequestExecutor requests;
-    private final TokenIssuer tokens;
-    private final String tag;
-
-    Tenant(Fabric fabric, RequestExecutor requests, TokenIssuer tokens, String name) {
-        if (!name.matches("[A-Za-z0-9._-]{1,56}")) {
-            throw new IllegalArgumentException("tenant name must be 1 to 56 characters of A-Z a-z 0-9 . _ -");
-        }
-        this.fabric = fabric;
-        this.requests = requests;
-        this.tokens = tokens;
-        tag = ClusterServices.TENANT_TAG_PREFIX + name;
-    }
-
+public interface Tenant {
     /**
      * Returns this tenant's tag, {@code tenant:NAME}. The tenant's tokens and nodes carry it, and custom ACL rules can
      * refer to it.
      */
-    public String tag() {
-        return tag;
-    }
+    String tag();
 
     /**
      * Issues a join token whose nodes belong to this tenant. See {@link TokenIssuer#issue}.
@@ -54,40 +28,8 @@ public final class Tenant {
      * @throws IllegalArgumentException if the token has a tenant tag or is not for peers (managers and devices are
      *     visible to all nodes)
      */
-    public CompletionStage<TokenIssuer.IssuedToken> issue(Actor actor, RequestId request, CreateTokenRequest spec) {
-        Objects.requireNonNull(actor, "actor");
-        Objects.requireNonNull(request, "request");
-        List<String> tags = Objects.requireNonNullElse(spec.tags(), List.of());
-        if (!spec.role().equals(NodeRole.PEER.text())) {
-            throw new IllegalArgumentException("a tenant's join token can admit only peers; use the role 'peer'");
-        }
-        if (tags.stream().anyMatch(t -> t.startsWith(ClusterServices.TENANT_TAG_PREFIX))) {
-            throw new IllegalArgumentException("tags that start with '" + ClusterServices.TENANT_TAG_PREFIX
-                    + "' are set automatically; remove them from the join token request");
-        }
-        return requests.execute(() -> fabric.freshView()
-                .thenCompose(
-                        view -> TenantIsolationHandler.hasTenant(view.cluster().orElseThrow(), tag)
-                                ? CompletableFuture.completedFuture(null)
-                                : create(actor))
-                .thenCompose(ignored -> tokens.issue(actor, request, spec.withTag(tag))));
-    }
-
-    /** Adds this group of peers to the cluster state. The command is idempotent, so a random request ID is safe. */
-    private CompletionStage<Void> create(Actor actor) {
-        return fabric.submit(actor, new RequestId("tenant:" + UUID.randomUUID()), new InternalCommand.AddTenant(tag))
-                .thenAccept(CommandOutcome::orThrow);
-    }
+    CompletionStage<TokenIssuer.IssuedToken> issue(Actor actor, RequestId request, CreateTokenRequest spec);
 
     /** Returns this tenant's nodes from the local replica, sorted by ID. */
-    public List<Node> nodes() {
-        return fabric.view().nodes().stream()
-                .filter(node -> node.tags().contains(tag))
-                .toList();
-    }
-
-    @Override
-    public String toString() {
-        return tag;
-    }
+    List<Node> nodes();
 }

@@ -6,15 +6,17 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.AuditEntry;
-import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
 import io.wgfabric.core.internal.state.InternalCommand;
 import io.wgfabric.core.internal.state.model.AuditLogHashChain;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +26,8 @@ import org.junit.jupiter.api.Test;
 
 class AuditVerifierTest {
     @AutoClose
-    private final EmbeddedFabric embedded = EmbeddedFabric.inMemory(List.of(Prefix.parse("10.0.0.0/24")));
+    private final DefaultEmbeddedFabric embedded =
+            DefaultEmbeddedFabric.inMemory(List.of(Prefix.parse("10.0.0.0/24")), InstantSource.system());
 
     private List<AuditEntry> entries = List.of();
 

@@ -6,26 +6,26 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.CreateTokenRequest;
-import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.KeyRotation;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.InterfaceSlot;
-import io.wgfabric.api.node.KeyRotation;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.codec.StateCodec;
+import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.core.internal.manager.LeaderControlLoop;
@@ -33,6 +33,8 @@ import io.wgfabric.core.internal.manager.RejectedRequestAuditor;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.replica.ReplicatedStateView;
+import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
+import io.wgfabric.core.internal.service.NodeJoinService;
 import io.wgfabric.core.internal.state.InternalCommand;
 import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.crypto.Certificates;
@@ -59,8 +61,8 @@ class EmbeddedFabricTest {
     private static final Actor APPLICATION = Actor.application("test");
 
     @AutoClose
-    private final EmbeddedFabric fabric =
-            EmbeddedFabric.inMemory(List.of(Prefix.parse("10.20.0.0/24"), Prefix.parse("fd00:1::/64")));
+    private final DefaultEmbeddedFabric fabric = DefaultEmbeddedFabric.inMemory(
+            List.of(Prefix.parse("10.20.0.0/24"), Prefix.parse("fd00:1::/64")), InstantSource.system());
 
     private Instant now = Instant.parse("2026-01-01T00:00:00Z");
     private final NodePresenceTracker presence = new NodePresenceTracker(() -> now);
@@ -144,7 +146,8 @@ class EmbeddedFabricTest {
         String altered =
                 netmap.substring(0, middle) + (netmap.charAt(middle) == 'A' ? 'B' : 'A') + netmap.substring(middle + 1);
         assertThrows(CryptoException.class, () -> verifier().verify(altered));
-        try (EmbeddedFabric other = EmbeddedFabric.inMemory(List.of(Prefix.parse("10.20.0.0/24")))) {
+        try (DefaultEmbeddedFabric other =
+                DefaultEmbeddedFabric.inMemory(List.of(Prefix.parse("10.20.0.0/24")), InstantSource.system())) {
             String foreign = other.netmaps().signed(other.fabric().view()).orElseThrow();
             assertThrows(CryptoException.class, () -> verifier().verify(foreign));
         }
@@ -167,7 +170,8 @@ class EmbeddedFabricTest {
 
     @Test
     void separateFabricsHaveDistinctCasAndIds() {
-        try (EmbeddedFabric other = EmbeddedFabric.inMemory(List.of(Prefix.parse("10.20.0.0/24")))) {
+        try (DefaultEmbeddedFabric other =
+                DefaultEmbeddedFabric.inMemory(List.of(Prefix.parse("10.20.0.0/24")), InstantSource.system())) {
             assertFalse(other.keyring().pin().equals(fabric.keyring().pin()));
             assertFalse(other.keyring().cluster().equals(fabric.keyring().cluster()));
         }

@@ -1,18 +1,20 @@
 package io.wgfabric.manager;
 
-import io.wgfabric.api.Cluster;
 import io.wgfabric.api.UnavailableException;
-import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.security.Authorizer;
 import io.wgfabric.core.EmbeddedFabric;
+import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
 import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.http.RestResponse;
 import io.wgfabric.manager.internal.rest.RestApiDependencies;
 import io.wgfabric.manager.internal.rest.RestService;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetails;
+import io.wgfabric.manager.internal.server.ClusterDiscovery;
 import io.wgfabric.manager.internal.server.ManagerDependencies;
 import io.wgfabric.manager.internal.server.ManagerHttpServer;
 import io.wgfabric.manager.internal.server.ManagerServer;
@@ -357,7 +359,7 @@ public final class EmbeddedManager implements AutoCloseable {
                 X509ExtendedTrustManager trust,
                 ServerSettings unused) {
             RestApiDependencies context = restService.context();
-            EmbeddedFabric embedded = new EmbeddedFabric(
+            EmbeddedFabric embedded = new DefaultEmbeddedFabric(
                     context.fabric(), context.keyring(), context.netmaps(), context.refusals(), context.admission());
             if (authorizer != null) {
                 embedded.setAuthorizer(authorizer);

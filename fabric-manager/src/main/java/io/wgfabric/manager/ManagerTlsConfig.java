@@ -2,6 +2,7 @@ package io.wgfabric.manager;
 
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.manager.internal.rest.auth.PermissiveClientTrustManager;
+import io.wgfabric.manager.internal.server.ClusterDiscovery;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.crypto.ClusterClientHello;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;

@@ -8,10 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.wgfabric.api.AuditLogCursor;
-import io.wgfabric.api.Cluster;
-import io.wgfabric.api.Event;
+import io.wgfabric.api.ChangeEvent;
 import io.wgfabric.api.UnavailableException;
 import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.manager.EmbeddedManager.Phase;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.crypto.Certificates;
@@ -73,8 +73,14 @@ class EmbeddedManagerTest extends EmbeddedManagerTestBase {
         assertEquals(
                 List.of(cluster, cluster, cluster), List.of(clusterOf(first), clusterOf(second), clusterOf(third)));
         assertEquals(3, first.fabric().fabric().view().managers().size());
-        List<Event> events = first.fabric().fabric().changesAfter(cursor).join().events();
-        assertEquals(1, events.stream().filter(Event.NodeLeft.class::isInstance).count(), events::toString);
+        List<ChangeEvent> events =
+                first.fabric().fabric().changesAfter(cursor).join().events();
+        assertEquals(
+                1,
+                events.stream()
+                        .filter(ChangeEvent.NodeRemoved.class::isInstance)
+                        .count(),
+                events::toString);
 
         stop(second);
         stop(third);

@@ -1,13 +1,14 @@
 package io.wgfabric.test;
 
-import io.wgfabric.api.Command;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.node.Node;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.EmbeddedFabric;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
 import io.wgfabric.manager.internal.rest.routing.StrictYamlParser;
 import io.wgfabric.peer.FabricPeer;
 import io.wgfabric.peer.internal.netstack.Deadline;
@@ -147,7 +148,9 @@ public final class TestFabric implements Closeable {
         Optional<Node> node = manager().fabric().view().node(peer.id());
         boolean isUp = peer.trafficProblem().isEmpty();
         return node.filter(Node::isActive).isPresent()
-                ? isUp && !peer.appliedRevision().isBefore(manager().publishedRevision(peer.id()))
+                ? isUp
+                        && !peer.appliedRevision()
+                                .isBefore(((DefaultEmbeddedFabric) manager()).publishedRevision(peer.id()))
                 : node.isPresent() && !isUp;
     }
 

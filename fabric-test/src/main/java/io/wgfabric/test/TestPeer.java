@@ -6,13 +6,14 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.EmbeddedFabric;
+import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
 import io.wgfabric.protocol.internal.crypto.Certificates;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
 import io.wgfabric.protocol.internal.wire.JoinRequest;
@@ -71,7 +72,7 @@ public final class TestPeer {
      * @throws io.wgfabric.api.CommandRejectedException if the join is rejected
      */
     public Node join(EmbeddedFabric fabric, String token) {
-        NodeId id = await(fabric.admission().join(request(token), "192.0.2.1"))
+        NodeId id = await(((DefaultEmbeddedFabric) fabric).admission().join(request(token), "192.0.2.1"))
                 .node()
                 .id();
         return fabric.fabric().view().node(id).orElseThrow();

@@ -14,7 +14,6 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.ConfigProvider;
 import io.wgfabric.core.ConfigVerifier;
 import io.wgfabric.core.ConfigWatch;
-import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.Ipam;
 import io.wgfabric.core.NodeConfig;
 import io.wgfabric.core.Tenant;
@@ -22,6 +21,7 @@ import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.core.internal.log.ReplicatedLogException;
+import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
@@ -52,7 +52,7 @@ final class ApiConventionsTest extends InMemoryFabricTestBase {
                 fabric.ipam().release(SHOP, newRequestId(), ADDRESS));
     }
 
-    private static List<CompletionStage<?>> reads(EmbeddedFabric fabric) {
+    private static List<CompletionStage<?>> reads(DefaultEmbeddedFabric fabric) {
         return List.of(
                 fabric.ipam().pools(),
                 fabric.ipam().leases(),
@@ -91,7 +91,7 @@ final class ApiConventionsTest extends InMemoryFabricTestBase {
                 (self, method, arguments) -> isolated.get() && method.getName().equals("barrier")
                         ? CompletableFuture.failedFuture(ReplicatedLogException.noQuorum("no quorum"))
                         : method.invoke(log, arguments));
-        try (EmbeddedFabric member = EmbeddedFabric.open(proxy, List.of(POOL), sealingKey, clock)) {
+        try (DefaultEmbeddedFabric member = DefaultEmbeddedFabric.open(proxy, List.of(POOL), sealingKey, clock)) {
             isolated.set(true);
             reads(member).forEach(stage -> assertFails(UnavailableException.class, "no quorum", stage));
         }

@@ -3,12 +3,12 @@ package io.wgfabric.test;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.Command;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.peer.Caller;
 import io.wgfabric.peer.FabricPeer;
 import java.io.IOException;

@@ -2,7 +2,7 @@ package io.wgfabric.test;
 
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.node.Node;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.peer.FabricPeer;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -6,15 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.node.Node;
-import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.core.ConfigVerifier;
 import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.NodeConfig;
+import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
 import io.wgfabric.protocol.internal.netmap.Netmap;

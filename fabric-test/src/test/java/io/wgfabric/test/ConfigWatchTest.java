@@ -4,15 +4,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.UnavailableException;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.node.Node;
-import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.core.ConfigWatch;
 import io.wgfabric.core.NodeConfig;
+import io.wgfabric.core.internal.command.Command;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;

@@ -7,26 +7,26 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.AuditLogCursor;
-import io.wgfabric.api.Cluster;
-import io.wgfabric.api.Command;
-import io.wgfabric.api.CommandOutcome;
+import io.wgfabric.api.ChangeEvent;
 import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.CreateTokenRequest;
-import io.wgfabric.api.Event;
 import io.wgfabric.api.EventBatch;
 import io.wgfabric.api.UnavailableException;
-import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.MeshSettings;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.MeshSettings;
-import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.TokenIssuer;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
 import io.wgfabric.protocol.internal.access.FilterRule;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.netmap.Netmap;
@@ -56,7 +56,8 @@ class EmbeddingApiTest {
     private static final Actor SHOP = Actor.application("shop");
 
     private final TestClock clock = new TestClock();
-    private final EmbeddedFabric fabric = EmbeddedFabric.inMemory(List.of(Prefix.parse("10.20.0.0/16")), clock);
+    private final DefaultEmbeddedFabric fabric =
+            DefaultEmbeddedFabric.inMemory(List.of(Prefix.parse("10.20.0.0/16")), clock);
 
     @AfterEach
     void close() {
@@ -80,7 +81,7 @@ class EmbeddingApiTest {
         return await(fabric.fabric().submit(SHOP, newRequestId(), command));
     }
 
-    private static CommandRejection.Reason rejectionReason(TestPeer peer, EmbeddedFabric fabric, String token) {
+    private static CommandRejection.Reason rejectionReason(TestPeer peer, DefaultEmbeddedFabric fabric, String token) {
         return assertThrows(CommandRejectedException.class, () -> peer.join(fabric, token))
                 .rejection()
                 .reason();
@@ -147,20 +148,20 @@ class EmbeddingApiTest {
     void streamsEventsAfterCursor() {
         TokenIssuer.IssuedToken token = issueToken("acme");
         EventBatch first = fabric.fabric().changesAfter(AuditLogCursor.START).join();
-        assertEquals(List.of(new Event.TokenCreated(token.token().id())), first.events());
+        assertEquals(List.of(new ChangeEvent.TokenCreated(token.token().id())), first.events());
 
         CompletableFuture<EventBatch> pending =
                 fabric.fabric().changesAfter(AuditLogCursor.parse(first.next().toString()));
         NodeId nodeId = new TestPeer("box-1").join(fabric, token.text()).id();
         assertEquals(
-                List.of(new Event.TokenUsed(token.token().id(), nodeId), new Event.NodeJoined(nodeId)),
+                List.of(new ChangeEvent.TokenUsed(token.token().id(), nodeId), new ChangeEvent.NodeJoined(nodeId)),
                 pending.join().events());
 
         submit(new Command.RenameNode(nodeId, new NodeName("box-2")));
         submit(new Command.ReleaseNode(NodeId.of(7)));
         submit(new Command.RemoveNode(nodeId, "returned"));
         EventBatch last = fabric.fabric().changesAfter(pending.join().next()).join();
-        assertEquals(List.of(new Event.NodeChanged(nodeId), new Event.NodeLeft(nodeId)), last.events());
+        assertEquals(List.of(new ChangeEvent.NodeChanged(nodeId), new ChangeEvent.NodeRemoved(nodeId)), last.events());
 
         CompletableFuture<EventBatch> unresolved = fabric.fabric().changesAfter(last.next());
         fabric.close();
@@ -214,7 +215,8 @@ class EmbeddingApiTest {
             workers.add(Thread.currentThread());
             return clock.instant();
         };
-        try (EmbeddedFabric other = EmbeddedFabric.inMemory(List.of(Prefix.parse("10.20.0.0/16")), recordingClock)) {
+        try (DefaultEmbeddedFabric other =
+                DefaultEmbeddedFabric.inMemory(List.of(Prefix.parse("10.20.0.0/16")), recordingClock)) {
             CreateTokenRequest request = CreateTokenRequest.builder().build();
             String token =
                     await(other.tokens().issue(SHOP, newRequestId(), request)).text();

@@ -4,23 +4,23 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.SigningKeyType;
-import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.NodeConfig;
+import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
 import io.wgfabric.core.internal.manager.ClusterKeyring;
 import io.wgfabric.core.internal.manager.SigningKeyRotation;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
+import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
 import io.wgfabric.core.internal.state.InternalCommand;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.crypto.SecretCipher;
@@ -41,7 +41,8 @@ abstract class InMemoryFabricTestBase {
     final Bytes sealingKey = Bytes.of(SecretCipher.generateKey());
 
     @AutoClose
-    final EmbeddedFabric fabric = EmbeddedFabric.open(new InMemoryReplicatedLog(), List.of(POOL), sealingKey, clock);
+    final DefaultEmbeddedFabric fabric =
+            DefaultEmbeddedFabric.open(new InMemoryReplicatedLog(), List.of(POOL), sealingKey, clock);
 
     final FabricStateReplica replica = (FabricStateReplica) fabric.fabric();
     final ClusterKeyring keyring = ClusterKeyring.tracking(

@@ -2,17 +2,17 @@ package io.wgfabric.test;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.AddressStatus;
 import io.wgfabric.api.net.AddressStatus.State;
 import io.wgfabric.api.net.PoolUsage;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.Node;
 import io.wgfabric.core.Ipam;
+import io.wgfabric.core.internal.command.Command;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

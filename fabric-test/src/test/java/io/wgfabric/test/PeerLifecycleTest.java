@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.Command;
 import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.peer.FabricPeer;
 import io.wgfabric.protocol.internal.storage.NodeDataFileName;
 import java.io.IOException;

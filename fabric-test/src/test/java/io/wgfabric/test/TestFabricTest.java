@@ -3,8 +3,8 @@ package io.wgfabric.test;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.wgfabric.api.Command;
 import io.wgfabric.core.EmbeddedFabric;
+import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.peer.FabricPeer;
 import java.io.IOException;
 import java.lang.invoke.MethodHandles;

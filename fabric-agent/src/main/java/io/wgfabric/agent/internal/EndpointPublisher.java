@@ -4,6 +4,7 @@ import io.wgfabric.agent.internal.nat.StunClient;
 import io.wgfabric.agent.internal.system.AgentClock;
 import io.wgfabric.agent.internal.underlay.EndpointDiscovery;
 import io.wgfabric.agent.internal.underlay.LocalNetworkMonitor;
+import io.wgfabric.api.ApiProblemType;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
@@ -18,8 +19,8 @@ import io.wgfabric.protocol.internal.storage.IdentityStore;
 import io.wgfabric.protocol.internal.system.LogMessageThrottle;
 import io.wgfabric.protocol.internal.system.UnderlayAddressFinder;
 import io.wgfabric.protocol.internal.system.WireGuardPorts;
-import io.wgfabric.protocol.internal.wire.ApiProblemType;
-import io.wgfabric.protocol.internal.wire.ApiRequests;
+import io.wgfabric.protocol.internal.wire.SetIpv6Request;
+import io.wgfabric.protocol.internal.wire.UpdateEndpointsRequest;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -175,7 +176,7 @@ final class EndpointPublisher {
         } else if (ipv6Backoff == null || ipv6Backoff.isDue(clock.nanoTime())) {
             ipv6Backoff = ipv6Backoff == null ? new LogMessageThrottle(clock.nanoTime()) : ipv6Backoff;
             try {
-                var request = new ApiRequests.SetIpv6Request(enabled);
+                var request = new SetIpv6Request(enabled);
                 client.call("PUT", "/v1/nodes/" + identity.node() + "/ipv6", request, Void.class);
                 ipv6Confirmed = enabled;
             } catch (ControlPlaneException e) {
@@ -186,7 +187,7 @@ final class EndpointPublisher {
 
     private void send(NodeEndpoints endpoints) {
         try {
-            var request = new ApiRequests.UpdateEndpointsRequest(endpoints, null);
+            var request = new UpdateEndpointsRequest(endpoints, null);
             client.call("PUT", "/v1/nodes/" + identity.node() + "/reach", request, Void.class);
         } catch (ControlPlaneException e) {
             // This can happen, for example, while some managers cannot parse the request yet.

@@ -12,7 +12,7 @@ import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.node.WireGuardKeys;
-import io.wgfabric.protocol.internal.wire.ApiRequests;
+import io.wgfabric.protocol.internal.wire.PublishKeyRequest;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -81,7 +81,7 @@ final class KeyRotator {
 
     private void sendKey(NodeId node, InterfaceSlot slot, PublicKey key) {
         try {
-            var request = new ApiRequests.PublishKeyRequest(slot, key);
+            var request = new PublishKeyRequest(slot, key);
             String requestId = UUID.randomUUID().toString();
             client.call("POST", "/v1/nodes/" + node + "/keys", request, Void.class, requestId);
         } catch (ControlPlaneException e) {

@@ -1,5 +1,6 @@
 package io.wgfabric.agent.internal;
 
+import io.wgfabric.api.ApiProblemType;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
@@ -11,7 +12,6 @@ import io.wgfabric.protocol.internal.netmap.NetmapVerifier;
 import io.wgfabric.protocol.internal.netmap.SignedNetmap;
 import io.wgfabric.protocol.internal.netmap.VerifiedNetmap;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
-import io.wgfabric.protocol.internal.wire.ApiProblemType;
 import io.wgfabric.protocol.internal.wire.ProbeMessages.ProbeInstruction;
 import java.io.IOException;
 import java.lang.System.Logger;

@@ -6,10 +6,12 @@ import io.wgfabric.agent.internal.heartbeat.IdleHeartbeatSuppressor;
 import io.wgfabric.agent.internal.heartbeat.ReconcileStatus;
 import io.wgfabric.agent.internal.metrics.PeerStatusSampler;
 import io.wgfabric.agent.internal.routing.SubnetReachabilityChecker;
+import io.wgfabric.api.ApiProblemType;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
-import io.wgfabric.api.node.TunnelStatus;
+import io.wgfabric.api.internal.TunnelStatus;
+import io.wgfabric.api.node.TrafficStats;
 import io.wgfabric.protocol.internal.BuildVersion;
 import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
@@ -18,8 +20,7 @@ import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.VerifiedNetmap;
 import io.wgfabric.protocol.internal.system.SchedulingDelay;
-import io.wgfabric.protocol.internal.wire.AgentlessDeviceMessages.GatewayKeys;
-import io.wgfabric.protocol.internal.wire.ApiProblemType;
+import io.wgfabric.protocol.internal.wire.GatewayKeys;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import io.wgfabric.protocol.internal.wire.HeartbeatResponse;
 import java.io.IOException;
@@ -357,7 +358,7 @@ final class StatusReporter {
     }
 
     private Heartbeat buildHeartbeat(
-            ReconcileStatus current, Heartbeat.@Nullable TrafficStats traffic, @Nullable List<TunnelStatus> pairs) {
+            ReconcileStatus current, @Nullable TrafficStats traffic, @Nullable List<TunnelStatus> pairs) {
         VerifiedNetmap verified = receiver.verified();
         PacketFilterStatus filter = filterStatus;
         String reason = filter.error();

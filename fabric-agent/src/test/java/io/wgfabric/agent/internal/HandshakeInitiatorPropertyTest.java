@@ -10,9 +10,9 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.wgfabric.agent.internal.wireguard.DesiredPeer;
 import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.internal.state.KeyRotation;
+import io.wgfabric.api.internal.state.KeyRotation.Phase;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.node.KeyRotation;
-import io.wgfabric.api.node.KeyRotation.Phase;
 import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;

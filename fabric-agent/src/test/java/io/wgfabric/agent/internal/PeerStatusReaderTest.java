@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.wgfabric.agent.internal.paths.PathPhase;
 import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
+import io.wgfabric.api.internal.TunnelPath;
 import io.wgfabric.api.net.Endpoint;
-import io.wgfabric.api.node.TunnelPath;
 import java.time.Instant;
 import java.util.Set;
 import org.junit.jupiter.params.ParameterizedTest;

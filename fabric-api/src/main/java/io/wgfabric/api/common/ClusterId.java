@@ -1,5 +1,7 @@
 package io.wgfabric.api.common;
 
+import io.wgfabric.api.internal.IdFormat;
+
 /** The unique ID of a cluster: {@code c-} followed by 64 bits as 13 base32hex characters (RFC 4648 section 7). */
 public record ClusterId(String text) implements Comparable<ClusterId> {
 

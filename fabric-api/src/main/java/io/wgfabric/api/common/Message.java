@@ -1,5 +1,6 @@
 package io.wgfabric.api.common;
 
+import io.wgfabric.api.internal.MessageCode;
 import java.util.List;
 import java.util.MissingFormatArgumentException;
 import java.util.Objects;

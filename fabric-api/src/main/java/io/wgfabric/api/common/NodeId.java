@@ -1,5 +1,7 @@
 package io.wgfabric.api.common;
 
+import io.wgfabric.api.internal.IdFormat;
+
 /**
  * The unique ID of a node. It is {@code n-} followed by 13 base32hex characters (RFC 4648 section 7) that encode 64
  * random or derived bits. The ID of a removed node is never reused.

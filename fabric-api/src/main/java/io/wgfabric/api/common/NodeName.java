@@ -1,5 +1,6 @@
 package io.wgfabric.api.common;
 
+import io.wgfabric.api.internal.MessageCode;
 import java.util.Collection;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;

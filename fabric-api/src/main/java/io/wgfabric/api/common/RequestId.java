@@ -1,5 +1,6 @@
 package io.wgfabric.api.common;
 
+import io.wgfabric.api.internal.ClusterLimits;
 import java.util.regex.Pattern;
 
 /**

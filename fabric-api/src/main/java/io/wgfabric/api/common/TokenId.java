@@ -1,5 +1,7 @@
 package io.wgfabric.api.common;
 
+import io.wgfabric.api.internal.IdFormat;
+
 /** The non-secret ID of a join token. It is {@code t-} followed by 64 bits as 13 base32hex characters (RFC 4648). */
 public record TokenId(String text) implements Comparable<TokenId> {
 

@@ -1,10 +1,10 @@
 package io.wgfabric.api.net;
 
-import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.TextEnum;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.ClusterLimits;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 

@@ -1,9 +1,9 @@
 package io.wgfabric.api.policy;
 
-import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.Message;
-import io.wgfabric.api.common.MessageCode;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.net.PortRange;
 import java.util.ArrayList;
 import java.util.Collections;

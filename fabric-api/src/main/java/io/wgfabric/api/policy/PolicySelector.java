@@ -1,8 +1,8 @@
 package io.wgfabric.api.policy;
 
-import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import java.util.regex.Pattern;

@@ -1,6 +1,7 @@
 package io.wgfabric.api.security;
 
 import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.internal.state.IdentityProvider;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +41,7 @@ public record Actor(
      * @param name a display name, which the user may be able to choose
      * @param access the access level at the time of the request
      */
-    public record User(String issuer, String subject, String name, Operator.AccessLevel access) {
+    public record User(String issuer, String subject, String name, AccessLevel access) {
         private static final int MAX_SUBJECT_LENGTH = 255;
         private static final int ID_DIGITS = 32;
 

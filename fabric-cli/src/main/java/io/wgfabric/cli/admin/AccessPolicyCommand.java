@@ -10,13 +10,13 @@ import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.InputFile;
 import io.wgfabric.cli.support.InputFileOption;
 import io.wgfabric.cli.support.LazySubcommands;
-import io.wgfabric.manager.client.FabricClient;
 import io.wgfabric.manager.client.ManagerResponse;
+import io.wgfabric.manager.client.model.PolicyImpact;
+import io.wgfabric.manager.client.model.PolicyResponse;
+import io.wgfabric.manager.client.model.PolicyVersionInfo;
+import io.wgfabric.manager.client.model.UnfilteredNode;
+import io.wgfabric.manager.internal.client.RestFabricClient;
 import io.wgfabric.manager.internal.rest.routing.StrictYamlParser;
-import io.wgfabric.protocol.internal.wire.ApiResponses.PolicyImpact;
-import io.wgfabric.protocol.internal.wire.ApiResponses.PolicyResponse;
-import io.wgfabric.protocol.internal.wire.ApiResponses.PolicyVersionInfo;
-import io.wgfabric.protocol.internal.wire.ApiResponses.UnfilteredNode;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
@@ -210,7 +210,7 @@ public final class AccessPolicyCommand {
 
         @Override
         protected void run() throws IOException {
-            FabricClient api = client.api();
+            RestFabricClient api = client.api();
             ManagerResponse<List<PolicyVersionInfo>> history = api.listPolicyVersions();
             List<Integer> versions =
                     history.value().stream().map(PolicyVersionInfo::version).toList();

@@ -6,16 +6,16 @@ import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.policy.AccessPolicy;
-import io.wgfabric.api.security.Operator;
+import io.wgfabric.api.security.AccessLevel;
 import io.wgfabric.cli.output.ConfirmationPrompt;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.YamlCodec;
 import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.InputFileOption;
 import io.wgfabric.manager.client.FabricClientException;
+import io.wgfabric.manager.client.model.CreateTokenResponse;
+import io.wgfabric.manager.internal.rest.messages.ApiResponses.SessionInfo;
 import io.wgfabric.protocol.internal.storage.AtomicFiles;
-import io.wgfabric.protocol.internal.wire.ApiResponses.SessionInfo;
-import io.wgfabric.protocol.internal.wire.TokenInfo.CreateTokenResponse;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -121,7 +121,7 @@ public final class ApplyCommand extends AbstractApiCommand {
     /** Checks that the caller will remain an admin. Losing that role would leave the file half applied. */
     private void requireRetainedAdmin(DeclarativeClusterConfig desired) throws IOException {
         SessionInfo session = client.api().getSignInOptions().value().session();
-        String admin = Operator.AccessLevel.ADMIN.text();
+        String admin = AccessLevel.ADMIN.text();
         if (session == null || !session.access().equals(admin)) {
             throw new IOException("applying a file requires the admin role; select an admin credential with --context");
         }

@@ -3,10 +3,10 @@ package io.wgfabric.cli.admin;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.cli.support.InputFile;
 import io.wgfabric.core.AuditVerifier;
-import io.wgfabric.manager.client.FabricClient;
+import io.wgfabric.manager.client.model.AuditEntryInfo;
+import io.wgfabric.manager.client.model.AuditPage;
+import io.wgfabric.manager.internal.client.RestFabricClient;
 import io.wgfabric.protocol.internal.codec.Json;
-import io.wgfabric.protocol.internal.wire.ApiResponses.AuditPage;
-import io.wgfabric.protocol.internal.wire.AuditEntryInfo;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -41,7 +41,7 @@ final class AuditLogReader {
     /**
      * Reads and verifies audit entries up to the latest. After a failure, the next call resumes where this one stopped.
      */
-    void readToEnd(FabricClient client, Consumer<ExportLine> handler) throws BrokenChainException {
+    void readToEnd(RestFabricClient client, Consumer<ExportLine> handler) throws BrokenChainException {
         AuditPage page;
         do {
             page = client.readAuditLog(nodeLog, cursor, PAGE_SIZE).value();

@@ -2,7 +2,7 @@ package io.wgfabric.cli.admin;
 
 import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.LazySubcommands;
-import io.wgfabric.protocol.internal.wire.CaBundle;
+import io.wgfabric.manager.internal.rest.messages.CaBundle;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 

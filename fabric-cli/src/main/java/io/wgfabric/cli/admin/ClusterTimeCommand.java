@@ -5,9 +5,9 @@ import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.manager.client.ManagerResponse;
-import io.wgfabric.protocol.internal.wire.ApiResponses.SetTimeResponse;
-import io.wgfabric.protocol.internal.wire.ClusterTimeInfo;
-import io.wgfabric.protocol.internal.wire.StatusResponse;
+import io.wgfabric.manager.client.model.ClusterTimeInfo;
+import io.wgfabric.manager.client.model.StatusResponse;
+import io.wgfabric.manager.internal.rest.messages.ApiResponses.SetTimeResponse;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 

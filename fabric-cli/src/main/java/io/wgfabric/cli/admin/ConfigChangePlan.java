@@ -4,24 +4,25 @@ import static io.wgfabric.cli.admin.DeclarativeClusterConfig.orEmpty;
 
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.internal.state.DnsSettings;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.DnsName;
 import io.wgfabric.api.net.DnsRecord;
-import io.wgfabric.api.net.DnsSettings;
+import io.wgfabric.api.net.DnsUpstream;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.policy.AccessPolicy;
-import io.wgfabric.api.security.Operator;
+import io.wgfabric.api.security.AccessLevel;
 import io.wgfabric.cli.admin.DeclarativeClusterConfig.DnsConfig;
 import io.wgfabric.cli.admin.DeclarativeClusterConfig.MeshConfig;
 import io.wgfabric.cli.admin.DeclarativeClusterConfig.NodeConfig;
 import io.wgfabric.cli.admin.DeclarativeClusterConfig.TokenConfig;
 import io.wgfabric.cli.output.YamlCodec;
-import io.wgfabric.manager.client.FabricClient;
+import io.wgfabric.manager.client.model.NodeInfo;
+import io.wgfabric.manager.internal.client.RestFabricClient;
+import io.wgfabric.manager.internal.rest.messages.ApiRequests;
+import io.wgfabric.manager.internal.rest.messages.ApiRequests.IdentityProviderSettings;
 import io.wgfabric.protocol.internal.codec.Json;
-import io.wgfabric.protocol.internal.wire.ApiRequests;
-import io.wgfabric.protocol.internal.wire.ApiRequests.IdentityProviderSettings;
-import io.wgfabric.protocol.internal.wire.NodeInfo;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -49,11 +50,11 @@ final class ConfigChangePlan {
         String text();
     }
 
-    record RequestStep(String text, Consumer<FabricClient> request) implements Step {}
+    record RequestStep(String text, Consumer<RestFabricClient> request) implements Step {}
 
     record CreateTokenStep(String text, CreateTokenRequest request) implements Step {}
 
-    record CreateOperatorStep(String text, String name, Operator.AccessLevel access) implements Step {}
+    record CreateOperatorStep(String text, String name, AccessLevel access) implements Step {}
 
     private final CurrentClusterConfig live;
     private final List<Step> steps = new ArrayList<>();
@@ -127,7 +128,7 @@ final class ConfigChangePlan {
         });
     }
 
-    private void addRequest(String text, Consumer<FabricClient> request) {
+    private void addRequest(String text, Consumer<RestFabricClient> request) {
         steps.add(new RequestStep(text, request));
     }
 
@@ -177,7 +178,7 @@ final class ConfigChangePlan {
         return Objects.requireNonNull(live.nodes.get(name));
     }
 
-    private void addNodeUpdate(String name, String description, BiConsumer<FabricClient, String> request) {
+    private void addNodeUpdate(String name, String description, BiConsumer<RestFabricClient, String> request) {
         String id = node(name).id().text();
         addRequest("~ node " + name + ": " + description, api -> request.accept(api, id));
     }
@@ -283,7 +284,7 @@ final class ConfigChangePlan {
                 if (!servers.isEmpty()) {
                     requireUnreservedDomain(domain);
                 }
-                DnsSettings.Upstream upstream = new DnsSettings.Upstream(domain, servers);
+                DnsUpstream upstream = new DnsUpstream(domain, servers);
                 addRequest("~ upstream " + domain + " " + servers, api -> api.setDnsUpstream(upstream));
             }
         });
@@ -338,7 +339,7 @@ final class ConfigChangePlan {
             }
             if (!role.equals(currentRole)) {
                 steps.add(new CreateOperatorStep(
-                        "+ operator " + name + " (" + role + ")", name, Operator.AccessLevel.parse(role)));
+                        "+ operator " + name + " (" + role + ")", name, AccessLevel.parse(role)));
             }
         });
         live.operators.forEach((name, role) -> {
@@ -357,7 +358,7 @@ final class ConfigChangePlan {
             return;
         }
         if (desired.equals(DeclarativeClusterConfig.NONE)) {
-            addRequest("- policy", FabricClient::removePolicy);
+            addRequest("- policy", RestFabricClient::removePolicy);
         } else {
             AccessPolicy policy = Json.mapper().treeToValue(desired, AccessPolicy.class);
             policy.nodeNames().forEach(name -> recordGrant(name.text()));
@@ -373,7 +374,7 @@ final class ConfigChangePlan {
             return;
         }
         if (desired.equals(DeclarativeClusterConfig.NONE)) {
-            addRequest("- sign-in", FabricClient::removeIdentityProvider);
+            addRequest("- sign-in", RestFabricClient::removeIdentityProvider);
         } else {
             addRequest(
                     live.signIn.equals(DeclarativeClusterConfig.NONE) ? "+ sign-in" : "~ sign-in",

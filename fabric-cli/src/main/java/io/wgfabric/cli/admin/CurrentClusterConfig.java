@@ -1,5 +1,6 @@
 package io.wgfabric.cli.admin;
 
+import io.wgfabric.api.TokenInfo;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
@@ -12,13 +13,12 @@ import io.wgfabric.cli.admin.DeclarativeClusterConfig.MeshConfig;
 import io.wgfabric.cli.admin.DeclarativeClusterConfig.NodeConfig;
 import io.wgfabric.cli.admin.DeclarativeClusterConfig.TokenConfig;
 import io.wgfabric.cli.output.TimeFormat;
-import io.wgfabric.manager.client.FabricClient;
-import io.wgfabric.protocol.internal.wire.AddressAllocationInfo;
-import io.wgfabric.protocol.internal.wire.ApiResponses.DnsNameInfo;
-import io.wgfabric.protocol.internal.wire.ApiResponses.DnsResponse;
-import io.wgfabric.protocol.internal.wire.ApiResponses.MeshResponse;
-import io.wgfabric.protocol.internal.wire.NodeInfo;
-import io.wgfabric.protocol.internal.wire.TokenInfo;
+import io.wgfabric.manager.client.model.AddressAllocationInfo;
+import io.wgfabric.manager.client.model.DnsNameInfo;
+import io.wgfabric.manager.client.model.DnsResponse;
+import io.wgfabric.manager.client.model.NodeInfo;
+import io.wgfabric.manager.internal.client.RestFabricClient;
+import io.wgfabric.manager.internal.rest.messages.ApiResponses.MeshResponse;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -58,9 +58,9 @@ final class CurrentClusterConfig {
     final JsonNode policy;
     final JsonNode signIn;
 
-    private final FabricClient client;
+    private final RestFabricClient client;
 
-    CurrentClusterConfig(FabricClient client) {
+    CurrentClusterConfig(RestFabricClient client) {
         this.client = client;
         pools = client.listPools().value().stream().map(PoolUsage::pool).toList();
         client.listNodes().value().forEach(node -> nodes.put(node.name().text(), node));

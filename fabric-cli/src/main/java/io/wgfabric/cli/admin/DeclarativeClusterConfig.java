@@ -3,22 +3,23 @@ package io.wgfabric.cli.admin;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.internal.state.DnsSettings;
+import io.wgfabric.api.internal.state.MeshSettings;
+import io.wgfabric.api.internal.state.Topology;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.DnsName;
 import io.wgfabric.api.net.DnsRecord;
-import io.wgfabric.api.net.DnsSettings;
+import io.wgfabric.api.net.DnsUpstream;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.MeshSettings;
-import io.wgfabric.api.node.Topology;
 import io.wgfabric.api.policy.AccessPolicy;
-import io.wgfabric.api.security.Operator;
+import io.wgfabric.api.security.AccessLevel;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.output.YamlCodec;
 import io.wgfabric.cli.support.InputFile;
+import io.wgfabric.manager.internal.rest.messages.ApiRequests.IdentityProviderSettings;
 import io.wgfabric.manager.internal.rest.routing.StrictYamlParser;
 import io.wgfabric.protocol.internal.codec.Json;
-import io.wgfabric.protocol.internal.wire.ApiRequests.IdentityProviderSettings;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;
@@ -68,10 +69,7 @@ public record DeclarativeClusterConfig(
             nodes.keySet().forEach(NodeName::parse);
         }
         if (operators != null
-                && !operators.values().stream()
-                        .map(Operator.AccessLevel::parse)
-                        .toList()
-                        .contains(Operator.AccessLevel.ADMIN)) {
+                && !operators.values().stream().map(AccessLevel::parse).toList().contains(AccessLevel.ADMIN)) {
             throw new IllegalArgumentException("at least one credential under 'operators' must be an admin");
         }
     }
@@ -126,7 +124,7 @@ public record DeclarativeClusterConfig(
             records = targets.isEmpty() ? null : targets;
             SortedMap<String, List<Endpoint>> servers = new TreeMap<>(orEmpty(upstreams));
             servers.entrySet()
-                    .removeIf(entry -> new DnsSettings.Upstream(entry.getKey(), entry.getValue())
+                    .removeIf(entry -> new DnsUpstream(entry.getKey(), entry.getValue())
                             .servers()
                             .isEmpty());
             upstreams = servers.isEmpty() ? null : servers;

@@ -3,14 +3,14 @@ package io.wgfabric.cli.admin;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.DnsName;
 import io.wgfabric.api.net.DnsRecord;
-import io.wgfabric.api.net.DnsSettings;
+import io.wgfabric.api.net.DnsUpstream;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.LazySubcommands;
-import io.wgfabric.manager.client.FabricClient;
-import io.wgfabric.protocol.internal.wire.ApiResponses.DnsNameInfo;
+import io.wgfabric.manager.client.model.DnsNameInfo;
+import io.wgfabric.manager.internal.client.RestFabricClient;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -41,7 +41,7 @@ public final class DnsCommand {
                     table.row(
                             row.name() + "." + dns.domain(), row.type(), row.target(), row.node() ? "node" : "record");
                 }
-                for (DnsSettings.Upstream upstream : dns.upstreams()) {
+                for (DnsUpstream upstream : dns.upstreams()) {
                     table.row(upstream.domain(), "NS", TableCellFormatter.join(upstream.servers()), "upstream");
                 }
                 return table.toString();
@@ -114,7 +114,7 @@ public final class DnsCommand {
 
         @Override
         protected void run() throws IOException {
-            FabricClient api = client.api();
+            RestFabricClient api = client.api();
             printer.print(domain == null ? api.getDns() : api.setDnsDomain(domain), dns -> dns.domain() + "\n");
         }
     }
@@ -145,7 +145,7 @@ public final class DnsCommand {
                             ? Endpoint.parse(server)
                             : new Endpoint(Address.parse(server), 53))
                     .toList();
-            DnsSettings.Upstream upstream = new DnsSettings.Upstream(domain, parsed);
+            DnsUpstream upstream = new DnsUpstream(domain, parsed);
             String message = parsed.isEmpty()
                     ? "Each node now uses its own default DNS servers to resolve " + domain + ".\n"
                     : "Nodes now resolve " + domain + " through " + String.join(", ", servers) + ".\n";

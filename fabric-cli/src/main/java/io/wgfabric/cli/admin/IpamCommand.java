@@ -10,9 +10,9 @@ import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.AddressPoolOptions;
 import io.wgfabric.cli.support.LazySubcommands;
-import io.wgfabric.manager.client.FabricClient;
 import io.wgfabric.manager.client.ManagerResponse;
-import io.wgfabric.protocol.internal.wire.AddressAllocationInfo;
+import io.wgfabric.manager.client.model.AddressAllocationInfo;
+import io.wgfabric.manager.internal.client.RestFabricClient;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
@@ -46,7 +46,7 @@ public final class IpamCommand {
     static final class ListCommand extends AbstractApiCommand {
         @Override
         protected void run() throws IOException {
-            FabricClient api = client.api();
+            RestFabricClient api = client.api();
             ManagerResponse<List<PoolUsage>> pools = api.listPools();
             ManagerResponse<List<AddressAllocationInfo>> addresses = api.listAddresses();
             ObjectNode ipam = JsonNodeFactory.instance.objectNode();

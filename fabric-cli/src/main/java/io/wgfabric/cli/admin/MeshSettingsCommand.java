@@ -2,15 +2,15 @@ package io.wgfabric.cli.admin;
 
 import static io.wgfabric.cli.output.CountFormat.pluralize;
 
-import io.wgfabric.api.node.Topology;
+import io.wgfabric.api.internal.state.Topology;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.LazySubcommands;
-import io.wgfabric.manager.client.FabricClient;
 import io.wgfabric.manager.client.ManagerResponse;
-import io.wgfabric.protocol.internal.wire.ApiRequests;
-import io.wgfabric.protocol.internal.wire.ApiResponses.MeshResponse;
+import io.wgfabric.manager.internal.client.RestFabricClient;
+import io.wgfabric.manager.internal.rest.messages.ApiRequests;
+import io.wgfabric.manager.internal.rest.messages.ApiResponses.MeshResponse;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Objects;
@@ -108,7 +108,7 @@ public final class MeshSettingsCommand {
 
         @Override
         protected void run() throws IOException {
-            FabricClient api = client.api();
+            RestFabricClient api = client.api();
             if (presharedKeys != null && (topology != null || rotateEvery != null)) {
                 updateSettings(api);
             }
@@ -117,7 +117,7 @@ public final class MeshSettingsCommand {
                     MeshSettingsCommand::format);
         }
 
-        private ManagerResponse<MeshResponse> updateSettings(FabricClient api) {
+        private ManagerResponse<MeshResponse> updateSettings(RestFabricClient api) {
             MeshResponse current = api.getMesh().value();
             String newTopology = topology == null ? current.topology() : topology.text();
             long seconds = rotateEvery == null

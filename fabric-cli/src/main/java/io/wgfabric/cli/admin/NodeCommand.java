@@ -15,12 +15,12 @@ import io.wgfabric.cli.output.YamlCodec;
 import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.cli.support.NodeNameCompleter;
-import io.wgfabric.manager.client.FabricClient;
 import io.wgfabric.manager.client.ManagerResponse;
-import io.wgfabric.protocol.internal.wire.NodeInfo;
-import io.wgfabric.protocol.internal.wire.NodeInfo.DeviceState;
-import io.wgfabric.protocol.internal.wire.NodeInfo.HeartbeatInfo;
-import io.wgfabric.protocol.internal.wire.NodeInfo.RoutingInfo;
+import io.wgfabric.manager.client.model.NodeInfo;
+import io.wgfabric.manager.client.model.NodeInfo.DeviceState;
+import io.wgfabric.manager.client.model.NodeInfo.HeartbeatInfo;
+import io.wgfabric.manager.client.model.NodeInfo.RoutingInfo;
+import io.wgfabric.manager.internal.client.RestFabricClient;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -231,7 +231,7 @@ public final class NodeCommand {
             if (all != nodes.isEmpty()) {
                 throw new IllegalArgumentException("specify either node names or --all");
             }
-            FabricClient api = client.api();
+            RestFabricClient api = client.api();
             ArrayNode json = JsonNodeFactory.instance.arrayNode();
             List<NodeInfo> renewed = new ArrayList<>();
             for (String node : all ? offlinePeerIds(api) : nodes) {
@@ -242,7 +242,7 @@ public final class NodeCommand {
             printer.print(json, () -> format(renewed));
         }
 
-        private static List<String> offlinePeerIds(FabricClient api) {
+        private static List<String> offlinePeerIds(RestFabricClient api) {
             return api.listNodes().value().stream()
                     .filter(node -> node.role().equals("peer")
                             && node.standing().status().equals("offline"))
@@ -317,7 +317,7 @@ public final class NodeCommand {
 
         @Override
         protected void run() throws IOException {
-            FabricClient api = client.api();
+            RestFabricClient api = client.api();
             ManagerResponse<NodeInfo> response = api.getNode(node);
             if (!changes.isEmpty()) {
                 SortedSet<String> tags =
@@ -385,7 +385,7 @@ public final class NodeCommand {
             List<Prefix> routes = approved == null
                     ? null
                     : noneToEmpty(approved).stream().map(Prefix::parse).toList();
-            FabricClient api = client.api();
+            RestFabricClient api = client.api();
             List<Prefix> pools = api.getStatus().value().pools();
             printer.print(
                     routes == null ? api.getNode(node) : api.approveRoutes(node, routes, sameSite),

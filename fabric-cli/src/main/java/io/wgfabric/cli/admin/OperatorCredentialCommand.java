@@ -1,12 +1,12 @@
 package io.wgfabric.cli.admin;
 
-import io.wgfabric.api.security.Operator.AccessLevel;
+import io.wgfabric.api.security.AccessLevel;
 import io.wgfabric.cli.output.ConfirmationPrompt;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.LazySubcommands;
-import io.wgfabric.manager.client.CreatedOperatorCredential;
-import io.wgfabric.manager.client.FabricClient;
+import io.wgfabric.manager.internal.client.CreatedOperatorCredential;
+import io.wgfabric.manager.internal.client.RestFabricClient;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.storage.AtomicFiles;
 import java.io.IOException;
@@ -104,7 +104,7 @@ public final class OperatorCredentialCommand {
      * write fails.
      */
     static CreatedOperatorCredential create(
-            FabricClient client, String name, AccessLevel access, @Nullable Path outputFile) throws IOException {
+            RestFabricClient client, String name, AccessLevel access, @Nullable Path outputFile) throws IOException {
         CreatedOperatorCredential created = client.createOperator(name, access).value();
         try {
             if (outputFile != null) {

@@ -2,10 +2,10 @@ package io.wgfabric.cli.admin;
 
 import io.wgfabric.cli.output.YamlCodec;
 import io.wgfabric.cli.support.InputFile;
-import io.wgfabric.manager.client.FabricClient;
+import io.wgfabric.manager.internal.client.RestFabricClient;
 import io.wgfabric.manager.internal.oidc.ProviderTrustManager;
+import io.wgfabric.manager.internal.rest.messages.ApiRequests.IdentityProviderSettings;
 import io.wgfabric.protocol.internal.codec.Json;
-import io.wgfabric.protocol.internal.wire.ApiRequests.IdentityProviderSettings;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -53,7 +53,7 @@ final class SignInSection {
     }
 
     /** Returns whether the cluster has the desired settings. Only a manager can compare the client secret. */
-    static boolean matches(JsonNode desired, JsonNode live, FabricClient api) {
+    static boolean matches(JsonNode desired, JsonNode live, RestFabricClient api) {
         if (!desired.has(SECRET)) {
             return desired.equals(live);
         }

@@ -1,13 +1,13 @@
 package io.wgfabric.cli.admin;
 
-import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.cli.output.ConfirmationPrompt;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.LazySubcommands;
-import io.wgfabric.protocol.internal.wire.SigningKeyInfo;
+import io.wgfabric.manager.internal.rest.messages.SigningKeyInfo;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Iterator;

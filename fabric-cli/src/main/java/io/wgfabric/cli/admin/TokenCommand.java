@@ -1,6 +1,7 @@
 package io.wgfabric.cli.admin;
 
 import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.TokenInfo;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
@@ -12,9 +13,8 @@ import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.output.YamlCodec;
 import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.LazySubcommands;
+import io.wgfabric.manager.client.model.CreateTokenResponse;
 import io.wgfabric.manager.internal.devices.QrImage;
-import io.wgfabric.protocol.internal.wire.TokenInfo;
-import io.wgfabric.protocol.internal.wire.TokenInfo.CreateTokenResponse;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;

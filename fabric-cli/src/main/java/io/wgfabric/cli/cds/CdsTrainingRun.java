@@ -3,7 +3,7 @@ package io.wgfabric.cli.cds;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.cli.FabricMain;
 import io.wgfabric.cli.RootCommand;
-import io.wgfabric.javalin.http.RestServer;
+import io.wgfabric.javalin.internal.RestServer;
 import io.wgfabric.manager.internal.server.ManagerDependencies;
 import io.wgfabric.manager.internal.server.ManagerServer;
 import io.wgfabric.manager.internal.server.ReplicatedLogFactory;

@@ -11,8 +11,8 @@ import io.wgfabric.cli.doctor.NodeHealthChecks.InterfaceState;
 import io.wgfabric.cli.doctor.NodeHealthChecks.PortOwner;
 import io.wgfabric.cli.doctor.NodeHealthChecks.UnderlayPath;
 import io.wgfabric.cli.userspace.NodeStatusClient;
-import io.wgfabric.manager.client.FabricClient;
 import io.wgfabric.manager.client.FabricClientException;
+import io.wgfabric.manager.internal.client.RestFabricClient;
 import io.wgfabric.manager.internal.server.ConnectivityProbe;
 import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
 import io.wgfabric.manager.internal.server.ManagerApiClientFactory.ClientWithTrust;
@@ -299,8 +299,9 @@ final class Doctor {
             return;
         }
         IdentityStore.Identity identity = node.identity();
-        findings.addAll(new MembershipChecks(node, FabricClient.using(connection.client()), installation.startCommand())
-                .run(reports));
+        findings.addAll(
+                new MembershipChecks(node, RestFabricClient.using(connection.client()), installation.startCommand())
+                        .run(reports));
         if (identity.interfaceName() != null) {
             checkNeighborLimits(reports);
             checkPathMtus(identity.interfaceName(), reports, proxies);

@@ -6,8 +6,8 @@ import io.wgfabric.cli.output.OutputPrinter;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.support.ApiClientOptions;
-import io.wgfabric.manager.client.FabricClient;
-import io.wgfabric.protocol.internal.wire.ProbeMessages.ProbeResponse;
+import io.wgfabric.manager.client.model.ProbeResponse;
+import io.wgfabric.manager.internal.client.RestFabricClient;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -77,7 +77,7 @@ public final class DoctorCommand implements Callable<Integer> {
         if (target == null) {
             throw new IOException("a connectivity check needs two nodes: fabric doctor " + source + " OTHER_NODE");
         }
-        FabricClient api = client.api();
+        RestFabricClient api = client.api();
         List<DiagnosticResult> findings = new ArrayList<>(
                 NodeConnectivityChecks.diagnose(fetchNode(api, source), fetchNode(api, target), new ApiProber(api)));
         if (port != null) {
@@ -92,7 +92,7 @@ public final class DoctorCommand implements Callable<Integer> {
         return findings;
     }
 
-    private record ApiProber(FabricClient api) implements NodeConnectivityChecks.Prober {
+    private record ApiProber(RestFabricClient api) implements NodeConnectivityChecks.Prober {
         @Override
         public ProbeResponse probe(String from, String to) {
             return api.probe(from, to).value();
@@ -104,7 +104,7 @@ public final class DoctorCommand implements Callable<Integer> {
         }
     }
 
-    private static NodeConnectivityChecks.DiagnosedNode fetchNode(FabricClient api, String node) {
+    private static NodeConnectivityChecks.DiagnosedNode fetchNode(RestFabricClient api, String node) {
         return new NodeConnectivityChecks.DiagnosedNode(
                 api.getNode(node).value(), api.listPairs(node).value());
     }

@@ -1,10 +1,10 @@
 package io.wgfabric.cli.doctor;
 
 import io.wgfabric.cli.doctor.ManagerHealthChecks.ManagerReport;
-import io.wgfabric.manager.client.FabricClient;
 import io.wgfabric.manager.client.FabricClientException;
+import io.wgfabric.manager.internal.client.RestFabricClient;
+import io.wgfabric.manager.internal.rest.messages.SignInMessages.IdentityProviderHealth;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
-import io.wgfabric.protocol.internal.wire.SignInMessages.IdentityProviderHealth;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -18,12 +18,13 @@ final class IdentityProviderCheck {
     static List<DiagnosticResult> run(ControlPlaneClient client, List<ManagerReport> managers) {
         return managers.stream()
                 .filter(manager -> manager.status() != null)
-                .flatMap(manager -> check(FabricClient.using(client.forManagers(manager.address())), manager.name()))
+                .flatMap(
+                        manager -> check(RestFabricClient.using(client.forManagers(manager.address())), manager.name()))
                 .distinct()
                 .toList();
     }
 
-    private static Stream<DiagnosticResult> check(FabricClient api, String manager) {
+    private static Stream<DiagnosticResult> check(RestFabricClient api, String manager) {
         IdentityProviderHealth health;
         try {
             health = api.checkIdentityProvider().value();

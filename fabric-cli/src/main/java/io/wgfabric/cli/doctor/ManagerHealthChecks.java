@@ -5,12 +5,12 @@ import static io.wgfabric.cli.doctor.DiagnosticResult.ok;
 import static io.wgfabric.cli.doctor.DiagnosticResult.warning;
 import static io.wgfabric.cli.output.CountFormat.pluralize;
 
+import io.wgfabric.api.ApiProblemType;
 import io.wgfabric.core.internal.presence.ClusterClock;
 import io.wgfabric.manager.client.FabricClientException;
-import io.wgfabric.protocol.internal.wire.ApiProblemType;
-import io.wgfabric.protocol.internal.wire.ClusterTimeInfo;
-import io.wgfabric.protocol.internal.wire.NodeInfo;
-import io.wgfabric.protocol.internal.wire.StatusResponse;
+import io.wgfabric.manager.client.model.ClusterTimeInfo;
+import io.wgfabric.manager.client.model.NodeInfo;
+import io.wgfabric.manager.client.model.StatusResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

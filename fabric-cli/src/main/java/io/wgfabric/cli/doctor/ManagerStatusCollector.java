@@ -2,11 +2,11 @@ package io.wgfabric.cli.doctor;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.cli.doctor.ManagerHealthChecks.ManagerReport;
-import io.wgfabric.manager.client.FabricClient;
 import io.wgfabric.manager.client.FabricClientException;
+import io.wgfabric.manager.client.model.StatusResponse;
+import io.wgfabric.manager.internal.client.RestFabricClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.crypto.ClusterTrustManager;
-import io.wgfabric.protocol.internal.wire.StatusResponse;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -80,7 +80,7 @@ final class ManagerStatusCollector {
 
     private ManagerReport fetchStatus(ManagerReport report) {
         try {
-            StatusResponse status = FabricClient.using(client.forManagers(report.address()))
+            StatusResponse status = RestFabricClient.using(client.forManagers(report.address()))
                     .getStatus()
                     .value();
             return new ManagerReport(report.address(), report.clockOffset(), status, null);

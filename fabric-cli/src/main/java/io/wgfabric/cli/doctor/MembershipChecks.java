@@ -7,20 +7,20 @@ import io.wgfabric.agent.internal.LocalNodeStatus;
 import io.wgfabric.agent.internal.paths.PathReport;
 import io.wgfabric.agent.internal.paths.PingProber;
 import io.wgfabric.agent.internal.relay.RelayStatus;
+import io.wgfabric.api.ApiProblemType;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.cli.doctor.ManagerHealthChecks.ManagerReport;
 import io.wgfabric.cli.userspace.NodeStatusClient;
-import io.wgfabric.manager.client.FabricClient;
 import io.wgfabric.manager.client.FabricClientException;
+import io.wgfabric.manager.client.model.NodeInfo;
+import io.wgfabric.manager.client.model.StatusResponse;
+import io.wgfabric.manager.internal.client.RestFabricClient;
 import io.wgfabric.protocol.internal.client.NetmapStreamClient;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
-import io.wgfabric.protocol.internal.wire.ApiProblemType;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
-import io.wgfabric.protocol.internal.wire.NodeInfo;
-import io.wgfabric.protocol.internal.wire.StatusResponse;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -32,10 +32,10 @@ import java.util.Optional;
 /** Checks that the local node takes part in the cluster: its status, its route approvals and its tunnels. */
 final class MembershipChecks {
     private final LocalNodeStore store;
-    private final FabricClient api;
+    private final RestFabricClient api;
     private final String startCommand;
 
-    MembershipChecks(LocalNodeStore store, FabricClient api, String startCommand) {
+    MembershipChecks(LocalNodeStore store, RestFabricClient api, String startCommand) {
         this.store = store;
         this.api = api;
         this.startCommand = startCommand;

@@ -5,11 +5,11 @@ import static io.wgfabric.cli.doctor.DiagnosticResult.ok;
 import static io.wgfabric.cli.doctor.DiagnosticResult.warning;
 
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.protocol.internal.wire.ApiResponses.PairInfo;
-import io.wgfabric.protocol.internal.wire.ApiResponses.PolicyExplanation;
+import io.wgfabric.manager.client.model.NodeInfo;
+import io.wgfabric.manager.client.model.PairInfo;
+import io.wgfabric.manager.client.model.PolicyExplanation;
+import io.wgfabric.manager.client.model.ProbeResponse;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
-import io.wgfabric.protocol.internal.wire.NodeInfo;
-import io.wgfabric.protocol.internal.wire.ProbeMessages.ProbeResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

@@ -1,18 +1,19 @@
 package io.wgfabric.cli.kubernetes;
 
 import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.TokenInfo;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.security.Operator.AccessLevel;
-import io.wgfabric.manager.client.FabricClient;
+import io.wgfabric.api.security.AccessLevel;
+import io.wgfabric.core.internal.crypto.OperatorCredential;
 import io.wgfabric.manager.client.FabricClientException;
+import io.wgfabric.manager.client.model.CreateTokenResponse;
+import io.wgfabric.manager.client.model.StatusResponse;
+import io.wgfabric.manager.internal.client.RestFabricClient;
+import io.wgfabric.manager.internal.rest.messages.SigningKeyInfo;
 import io.wgfabric.manager.internal.storage.OperatorCredentialFile;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.crypto.Certificates;
-import io.wgfabric.protocol.internal.crypto.OperatorCredential;
-import io.wgfabric.protocol.internal.wire.SigningKeyInfo;
-import io.wgfabric.protocol.internal.wire.StatusResponse;
-import io.wgfabric.protocol.internal.wire.TokenInfo;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -44,11 +45,11 @@ final class SecretReconciler {
     private static final Duration MANAGER_TOKEN_TTL = Duration.ofHours(1);
     private static final Logger LOGGER = System.getLogger(SecretReconciler.class.getName());
 
-    private final FabricClient api;
+    private final RestFabricClient api;
     private final Instant now;
     private final StatusResponse status;
 
-    SecretReconciler(FabricClient api, Instant now) {
+    SecretReconciler(RestFabricClient api, Instant now) {
         this.api = api;
         this.now = now;
         status = api.getStatus().value();
@@ -150,7 +151,7 @@ final class SecretReconciler {
     private void issue(Secret secret, CreateTokenRequest request, boolean usable) throws IOException {
         secret.patch(Map.of());
         String inputs = inputs(request);
-        TokenInfo.CreateTokenResponse created = api.createToken(request).value();
+        CreateTokenResponse created = api.createToken(request).value();
         TokenInfo token = created.row();
         if (!usable) {
             api.revokeToken(token.id().text(), false);

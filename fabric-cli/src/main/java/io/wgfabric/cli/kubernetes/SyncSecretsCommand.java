@@ -1,11 +1,11 @@
 package io.wgfabric.cli.kubernetes;
 
 import io.wgfabric.api.CreateTokenRequest;
-import io.wgfabric.api.security.Operator.AccessLevel;
+import io.wgfabric.api.security.AccessLevel;
 import io.wgfabric.cli.output.ErrorMessageFormatter;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.support.ApiClientOptions;
-import io.wgfabric.manager.client.FabricClient;
+import io.wgfabric.manager.internal.client.RestFabricClient;
 import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -85,7 +85,7 @@ public final class SyncSecretsCommand implements Callable<Integer> {
             description = "Secret for an API credential and the CA, e.g. viewer=vpn/metrics. Repeatable.")
     private Map<String, String> credentials = Map.of();
 
-    private @Nullable FabricClient api;
+    private @Nullable RestFabricClient api;
 
     @Override
     public Integer call() throws IOException, GeneralSecurityException, InterruptedException {
@@ -127,7 +127,7 @@ public final class SyncSecretsCommand implements Callable<Integer> {
         SecretReconciler reconciler;
         try {
             if (api == null) {
-                api = FabricClient.using(
+                api = RestFabricClient.using(
                         ManagerApiClientFactory.forLocalManager(ApiClientOptions.resolveDataDir(dataDir)));
             }
             reconciler = new SecretReconciler(api, Instant.now());

@@ -12,10 +12,10 @@ import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.cli.output.ConfirmationPrompt;
 import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.InputFileOption;
-import io.wgfabric.manager.client.FabricClient;
-import io.wgfabric.protocol.internal.wire.AgentlessDeviceMessages.GatewayList;
-import io.wgfabric.protocol.internal.wire.AgentlessDeviceMessages.SetGatewaysRequest;
-import io.wgfabric.protocol.internal.wire.NodeInfo;
+import io.wgfabric.core.internal.service.AgentlessDeviceMessages.GatewayList;
+import io.wgfabric.core.internal.service.AgentlessDeviceMessages.SetGatewaysRequest;
+import io.wgfabric.manager.client.model.NodeInfo;
+import io.wgfabric.manager.internal.client.RestFabricClient;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Collections;
@@ -185,7 +185,7 @@ public final class ImportCommand extends AbstractApiCommand {
     }
 
     private void migrate(MigrationSource source) throws IOException {
-        FabricClient api = client.api();
+        RestFabricClient api = client.api();
         ServerConfig server = source.server();
         List<NodeInfo> members = api.listNodes().value();
         NodeInfo inPlace = inPlaceGateway(source, members);

@@ -12,7 +12,7 @@ import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import io.wgfabric.protocol.internal.storage.NodeDataFileName;
-import io.wgfabric.protocol.internal.wire.ApiRequests;
+import io.wgfabric.protocol.internal.wire.SetRoutesRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,11 +43,7 @@ record LocalGateway(LocalNodeStore store, NodeId id, String overlayInterface) {
     /** Replaces the advertised routes, like {@code fabric peer advertise-routes}. */
     void advertise(List<Prefix> routes, List<Prefix> withoutSnat) throws IOException {
         NodeClientFactory.of(store)
-                .call(
-                        "PUT",
-                        "/v1/nodes/" + id + "/offered-routes",
-                        new ApiRequests.SetRoutesRequest(routes),
-                        String.class);
+                .call("PUT", "/v1/nodes/" + id + "/offered-routes", new SetRoutesRequest(routes), String.class);
         new HostSettingsStore(store).saveRoutesWithoutSnat(withoutSnat);
         new HostSettingsStore(store).saveAdvertisedRoutes(routes);
     }

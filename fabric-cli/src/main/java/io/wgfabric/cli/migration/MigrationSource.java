@@ -3,12 +3,12 @@ package io.wgfabric.cli.migration;
 import static io.wgfabric.cli.migration.MigrationPlan.NO_LINE;
 
 import io.wgfabric.agent.internal.HostSettingsStore;
+import io.wgfabric.api.internal.state.DeviceTunnelOptions;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PoolUsage;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.DeviceTunnelOptions;
-import io.wgfabric.protocol.internal.wire.NodeInfo;
+import io.wgfabric.manager.client.model.NodeInfo;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

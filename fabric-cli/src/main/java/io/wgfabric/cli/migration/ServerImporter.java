@@ -5,24 +5,24 @@ import static io.wgfabric.cli.migration.MigrationPlan.join;
 import static io.wgfabric.cli.output.CountFormat.pluralize;
 
 import io.wgfabric.agent.internal.HostSettingsStore;
-import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.internal.AddressRanges;
+import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.state.DeviceTunnelOptions;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.AddressRanges;
 import io.wgfabric.api.net.PoolUsage;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.DeviceTunnelOptions;
 import io.wgfabric.api.node.GatewaySettings;
-import io.wgfabric.manager.client.FabricClient;
+import io.wgfabric.core.internal.service.AgentlessDeviceMessages.DeviceImportPreview;
+import io.wgfabric.core.internal.service.AgentlessDeviceMessages.DeviceImportRequest;
+import io.wgfabric.core.internal.service.AgentlessDeviceMessages.GatewayList;
+import io.wgfabric.core.internal.service.AgentlessDeviceMessages.ImportedPeer;
+import io.wgfabric.core.internal.service.AgentlessDeviceMessages.SetGatewaysRequest;
+import io.wgfabric.manager.client.model.NodeInfo;
 import io.wgfabric.manager.http.RequestHandler;
+import io.wgfabric.manager.internal.client.RestFabricClient;
 import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
-import io.wgfabric.protocol.internal.wire.AgentlessDeviceMessages.DeviceImportPreview;
-import io.wgfabric.protocol.internal.wire.AgentlessDeviceMessages.DeviceImportRequest;
-import io.wgfabric.protocol.internal.wire.AgentlessDeviceMessages.GatewayList;
-import io.wgfabric.protocol.internal.wire.AgentlessDeviceMessages.ImportedPeer;
-import io.wgfabric.protocol.internal.wire.AgentlessDeviceMessages.SetGatewaysRequest;
-import io.wgfabric.protocol.internal.wire.NodeInfo;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -43,7 +43,7 @@ final class ServerImporter {
     /** Leaves room in a request for the server's own settings. */
     private static final int MAX_BATCH_BYTES = RequestHandler.MAX_BODY_BYTES - 4096;
 
-    private final FabricClient api;
+    private final RestFabricClient api;
     private final ServerConfig server;
     private final SetGatewaysRequest gateways;
     private final Map<Prefix, Boolean> routes;
@@ -54,7 +54,7 @@ final class ServerImporter {
      * @param local the node on this host, which is configured as needed if it is one of the gateways
      */
     ServerImporter(
-            FabricClient api,
+            RestFabricClient api,
             ServerConfig server,
             SetGatewaysRequest gateways,
             Map<Prefix, Boolean> routes,
@@ -214,7 +214,7 @@ final class ServerImporter {
     }
 
     /** Removes a server's devices, and those of its pools that no node uses. Returns a summary. */
-    static String undo(FabricClient api, ServerConfig server, Consumer<String> progress) throws IOException {
+    static String undo(RestFabricClient api, ServerConfig server, Consumer<String> progress) throws IOException {
         GatewaySettings shared = api.getGateways().value().shared();
         if (shared == null || !shared.key().equals(server.publicKey())) {
             throw new IOException("this server is not imported; see 'fabric device gateways'");
@@ -310,7 +310,7 @@ final class ServerImporter {
         return Objects.requireNonNullElse(node.forwarding().offeredRoutes(), List.of());
     }
 
-    private static List<Prefix> pools(FabricClient api) {
+    private static List<Prefix> pools(RestFabricClient api) {
         return api.listPools().value().stream().map(PoolUsage::pool).toList();
     }
 }

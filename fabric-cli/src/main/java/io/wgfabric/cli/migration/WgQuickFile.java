@@ -1,7 +1,7 @@
 package io.wgfabric.cli.migration;
 
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.net.PublicKey;
 import java.util.ArrayList;
 import java.util.Base64;

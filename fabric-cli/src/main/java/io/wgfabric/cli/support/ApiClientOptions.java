@@ -1,6 +1,6 @@
 package io.wgfabric.cli.support;
 
-import io.wgfabric.manager.client.FabricClient;
+import io.wgfabric.manager.internal.client.RestFabricClient;
 import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import java.io.IOException;
@@ -43,18 +43,18 @@ public final class ApiClientOptions {
         sharedClient = client;
     }
 
-    public FabricClient api() throws IOException {
+    public RestFabricClient api() throws IOException {
         return connect().withStaleListener(this::warnStale);
     }
 
-    private FabricClient connect() throws IOException {
+    private RestFabricClient connect() throws IOException {
         if (sharedClient != null) {
-            return FabricClient.using(sharedClient);
+            return RestFabricClient.using(sharedClient);
         }
         Path file = operatorFile();
         return file == null
-                ? FabricClient.using(ManagerApiClientFactory.forDataDirectory(dataDir()))
-                : FabricClient.open(file);
+                ? RestFabricClient.using(ManagerApiClientFactory.forDataDirectory(dataDir()))
+                : RestFabricClient.open(file);
     }
 
     /** Returns the operator credential file. Null means that the data directory's credential is used. */

@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.cli.doctor.DiagnosticResult.Severity;
-import io.wgfabric.manager.client.FabricClient;
+import io.wgfabric.manager.client.model.StatusResponse;
+import io.wgfabric.manager.internal.client.RestFabricClient;
 import io.wgfabric.manager.internal.server.ClusterTestBase;
 import io.wgfabric.manager.internal.server.ManagerServer;
-import io.wgfabric.protocol.internal.wire.StatusResponse;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -132,7 +132,7 @@ class DoctorTest extends ClusterTestBase {
     @Test
     void expectsNoPingReplyFromManagerWithoutTunnel() throws Exception {
         cluster.init("m1");
-        FabricClient api = FabricClient.open(root.resolve("m1/operator.json"));
+        RestFabricClient api = RestFabricClient.open(root.resolve("m1/operator.json"));
         await().until(() -> api.getNode("m1").value().heartbeat() != null);
 
         StatusResponse status = api.getStatus().value();

@@ -13,15 +13,15 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.TokenInfo;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.security.Operator.AccessLevel;
-import io.wgfabric.manager.client.FabricClient;
+import io.wgfabric.api.security.AccessLevel;
+import io.wgfabric.core.internal.crypto.OperatorCredential;
+import io.wgfabric.manager.internal.client.RestFabricClient;
 import io.wgfabric.manager.internal.server.ClusterTestBase;
 import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
 import io.wgfabric.manager.internal.server.ManagerServer;
 import io.wgfabric.protocol.internal.crypto.JoinToken;
-import io.wgfabric.protocol.internal.crypto.OperatorCredential;
-import io.wgfabric.protocol.internal.wire.TokenInfo;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -41,7 +41,7 @@ class SecretReconcilerTest extends ClusterTestBase {
     private boolean readOnly;
     private Instant now = Instant.now();
     private ManagerServer manager;
-    private FabricClient api;
+    private RestFabricClient api;
 
     private final Secret secret = new Secret() {
         @Override
@@ -65,8 +65,8 @@ class SecretReconcilerTest extends ClusterTestBase {
         api = client("m1");
     }
 
-    private FabricClient client(String name) throws IOException {
-        return FabricClient.using(ManagerApiClientFactory.forLocalManager(cluster.dataDirectory(name)));
+    private RestFabricClient client(String name) throws IOException {
+        return RestFabricClient.using(ManagerApiClientFactory.forLocalManager(cluster.dataDirectory(name)));
     }
 
     private SecretReconciler pass() {
@@ -121,7 +121,7 @@ class SecretReconcilerTest extends ClusterTestBase {
         pass().reconcileManagerToken(secret, 2);
         assertEquals(List.of("revoked", "revoked", "used-up"), tokenStates());
         assertEquals(2, JoinToken.parseUnverified(value(TOKEN)).managers().size());
-        FabricClient second = client("m2");
+        RestFabricClient second = client("m2");
         await().until(() -> pass().isLeader() != new SecretReconciler(second, now).isLeader());
     }
 
@@ -132,7 +132,7 @@ class SecretReconcilerTest extends ClusterTestBase {
         pass().reconcileCredential(secret, AccessLevel.ADMIN);
         assertEquals(first, value(CREDENTIAL));
 
-        FabricClient.open(Files.writeString(root.resolve(OPERATOR_FILE), value(OPERATOR_FILE)))
+        RestFabricClient.open(Files.writeString(root.resolve(OPERATOR_FILE), value(OPERATOR_FILE)))
                 .revokeOperator(
                         OperatorCredential.parse(first).orElseThrow().id().text());
         pass().reconcileCredential(secret, AccessLevel.ADMIN);

@@ -5,12 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.internal.system.ProcessRunner;
-import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.internal.state.DeviceTunnelOptions;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.DeviceTunnelOptions;
-import io.wgfabric.api.node.Node;
 import io.wgfabric.cli.CapturedCliResult;
 import io.wgfabric.core.internal.state.AgentlessDeviceHandler;
 import io.wgfabric.core.internal.state.InternalCommand;

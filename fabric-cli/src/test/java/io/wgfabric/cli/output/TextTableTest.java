@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.cli.ApiResponseFixtures;
 import io.wgfabric.cli.CapturedCliResult;
 import io.wgfabric.cli.admin.NodeCommand;
+import io.wgfabric.manager.client.model.NodeInfo;
 import io.wgfabric.manager.internal.server.ClusterTestBase;
-import io.wgfabric.protocol.internal.wire.NodeInfo;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -2,6 +2,7 @@ package io.wgfabric.jgroups.internal;
 
 import io.wgfabric.core.internal.log.RaftLogMetricsListener;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
+import io.wgfabric.core.internal.log.RaftRole;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.core.internal.log.ReplicatedLogException;
 import io.wgfabric.core.internal.log.ReplicatedLogException.Outcome;
@@ -11,7 +12,6 @@ import io.wgfabric.jgroups.internal.raft.MemberConfig;
 import io.wgfabric.jgroups.internal.raft.RaftMember;
 import io.wgfabric.jgroups.internal.transport.MemberNetwork;
 import io.wgfabric.jgroups.internal.transport.TransportConfig;
-import io.wgfabric.protocol.internal.wire.RaftRole;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;

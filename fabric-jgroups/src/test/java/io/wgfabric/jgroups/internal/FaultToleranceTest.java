@@ -8,13 +8,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.core.internal.log.RaftRole;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.core.internal.log.ReplicatedLogException;
 import io.wgfabric.core.internal.log.contract.ReplicatedLogTestCluster.Member;
 import io.wgfabric.jgroups.internal.InterceptedCluster.Delivery;
 import io.wgfabric.jgroups.internal.storage.DurableLog;
 import io.wgfabric.jgroups.internal.storage.SnapshotFile;
-import io.wgfabric.protocol.internal.wire.RaftRole;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;

@@ -10,9 +10,9 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 
 import io.wgfabric.core.internal.log.RaftMemberStatus;
+import io.wgfabric.core.internal.log.RaftRole;
 import io.wgfabric.core.internal.log.contract.ReplicatedLogTestCluster.Member;
 import io.wgfabric.jgroups.internal.transport.TcpNetwork;
-import io.wgfabric.protocol.internal.wire.RaftRole;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

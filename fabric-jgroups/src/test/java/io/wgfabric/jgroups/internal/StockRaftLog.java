@@ -1,9 +1,9 @@
 package io.wgfabric.jgroups.internal;
 
 import io.wgfabric.core.internal.log.RaftMemberStatus;
+import io.wgfabric.core.internal.log.RaftRole;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.core.internal.log.ReplicatedStateMachine;
-import io.wgfabric.protocol.internal.wire.RaftRole;
 import java.io.DataInput;
 import java.io.DataOutput;
 import java.io.IOException;

@@ -1,9 +1,8 @@
 package io.wgfabric.manager.client;
 
+import io.wgfabric.api.ApiProblemType;
 import io.wgfabric.api.CommandRejection;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
-import io.wgfabric.protocol.internal.wire.ApiProblemType;
-import tools.jackson.core.JacksonException;
 
 /** Thrown when a manager rejects a request or no manager completes it. The message is a single line for a user. */
 public final class FabricClientException extends RuntimeException {
@@ -13,17 +12,8 @@ public final class FabricClientException extends RuntimeException {
 
     /** Creates an exception with the given {@link #status} and {@link #type}, for example in a test. */
     public FabricClientException(int status, String type, String message) {
-        this(message, new ControlPlaneException(status, type, message));
-    }
-
-    FabricClientException(String message, ControlPlaneException failure) {
-        super(message, failure);
-        this.failure = failure;
-    }
-
-    static FabricClientException unreadable(JacksonException cause) {
-        String message = "cannot parse the manager's response; check whether it runs a newer version";
-        return new FabricClientException(message, new ControlPlaneException(200, "unreadable", message, cause));
+        super(message);
+        failure = new ControlPlaneException(status, type, message);
     }
 
     /** Returns the HTTP status, or 0 if no manager responded. */

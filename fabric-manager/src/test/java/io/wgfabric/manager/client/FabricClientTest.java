@@ -8,15 +8,17 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpsServer;
+import io.wgfabric.api.ApiProblemType;
 import io.wgfabric.api.CreateTokenRequest;
-import io.wgfabric.api.security.Operator.AccessLevel;
+import io.wgfabric.api.security.AccessLevel;
 import io.wgfabric.manager.EmbeddedManager;
+import io.wgfabric.manager.client.model.CreateTokenResponse;
+import io.wgfabric.manager.client.model.NodeInfo;
 import io.wgfabric.manager.http.JdkHttpServerAdapter;
 import io.wgfabric.manager.http.RequestHandler;
+import io.wgfabric.manager.internal.client.CreatedOperatorCredential;
+import io.wgfabric.manager.internal.client.RestFabricClient;
 import io.wgfabric.protocol.internal.codec.Json;
-import io.wgfabric.protocol.internal.wire.ApiProblemType;
-import io.wgfabric.protocol.internal.wire.NodeInfo;
-import io.wgfabric.protocol.internal.wire.TokenInfo.CreateTokenResponse;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -39,7 +41,7 @@ class FabricClientTest {
 
     private EmbeddedManager manager;
     private HttpsServer server;
-    private FabricClient client;
+    private RestFabricClient client;
 
     @BeforeEach
     void startManager() throws IOException {
@@ -53,7 +55,7 @@ class FabricClientTest {
         server.setExecutor(task -> new Thread(task).start());
         server.start();
         manager.ready().join();
-        client = FabricClient.open(directory.resolve("operator.json"));
+        client = RestFabricClient.open(directory.resolve("operator.json"));
     }
 
     @AfterEach
@@ -82,7 +84,8 @@ class FabricClientTest {
     void reportsProblemTypes() throws IOException {
         CreatedOperatorCredential created =
                 client.createOperator("dashboard", AccessLevel.VIEWER).value();
-        FabricClient viewer = FabricClient.open(Files.writeString(directory.resolve("viewer.json"), created.file()));
+        RestFabricClient viewer =
+                RestFabricClient.open(Files.writeString(directory.resolve("viewer.json"), created.file()));
         FabricClientException forbidden = assertThrows(FabricClientException.class, viewer::removePolicy);
         assertEquals(403, forbidden.status());
 
@@ -91,7 +94,7 @@ class FabricClientTest {
         assertTrue(revoked.is(ApiProblemType.UNAUTHENTICATED) && revoked.isRejection(), revoked.type());
 
         server.stop(0);
-        FabricClient offline = FabricClient.open(directory.resolve("operator.json"));
+        RestFabricClient offline = RestFabricClient.open(directory.resolve("operator.json"));
         FabricClientException unreachable = assertThrows(FabricClientException.class, offline::getStatus);
         assertEquals("unreachable", unreachable.type());
     }

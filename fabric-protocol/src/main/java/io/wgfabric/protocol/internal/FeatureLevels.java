@@ -8,7 +8,7 @@ import java.util.Optional;
  *
  * <p>Levels make rolling upgrades possible. A cluster stays at its level until every manager supports the next one.
  * Then the leader raises it, and it never decreases. Code that changes the effect of a command therefore checks the
- * cluster's level first, and a new command overrides {@link io.wgfabric.api.Command#requiredFeatureLevel}. Such a check
+ * cluster's level first, and a new command overrides {@link io.wgfabric.core.internal.command.Command#requiredFeatureLevel}. Such a check
  * is a <em>gate</em>. Declare a constant in this class for each one, so that it can be found and deleted when {@link
  * #OLDEST_SUPPORTED} reaches it.
  *

@@ -1,6 +1,6 @@
 package io.wgfabric.protocol.internal;
 
-import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.api.internal.state.SigningKeyType;
 
 /** The names under which the cluster state stores signing keys and their certificates. */
 public final class SigningKeyNames {

@@ -1,16 +1,17 @@
 package io.wgfabric.scale.bench;
 
 import com.sun.net.httpserver.HttpsServer;
-import io.wgfabric.api.Command;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.internal.state.MeshSettings;
+import io.wgfabric.api.internal.state.Topology;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.MeshSettings;
-import io.wgfabric.api.node.Topology;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.EmbeddedFabric;
+import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
+import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
 import io.wgfabric.manager.EmbeddedManager;
 import io.wgfabric.manager.http.JdkHttpServerAdapter;
 import io.wgfabric.manager.http.RequestHandler;
@@ -83,7 +84,8 @@ public final class JoinBenchmarkManagerMain implements BenchmarkRpcServer.LogBac
 
     @Override
     public CompletionStage<byte[]> append(byte[] request) {
-        return fabric.admission()
+        return ((DefaultEmbeddedFabric) fabric)
+                .admission()
                 .join(Json.mapper().readValue(request, JoinRequest.class), "127.0.0.1")
                 .thenApply(response -> new byte[0]);
     }

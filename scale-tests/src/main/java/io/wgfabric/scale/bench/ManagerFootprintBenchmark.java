@@ -1,20 +1,20 @@
 package io.wgfabric.scale.bench;
 
-import io.wgfabric.api.Command;
-import io.wgfabric.api.Command.SetHub;
-import io.wgfabric.api.Command.SetMeshPolicy;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.internal.state.MeshSettings;
+import io.wgfabric.api.internal.state.Topology;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.MeshSettings;
-import io.wgfabric.api.node.Topology;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.cli.cds.CdsTrainingRun;
-import io.wgfabric.core.EmbeddedFabric;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.Command.SetHub;
+import io.wgfabric.core.internal.command.Command.SetMeshPolicy;
 import io.wgfabric.core.internal.log.ReplicatedLog;
+import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
 import io.wgfabric.core.internal.state.InternalCommand.OfferRoutes;
 import io.wgfabric.jgroups.internal.JGroupsReplicatedLog;
 import io.wgfabric.jgroups.internal.StoppedRaftLog;
@@ -104,7 +104,8 @@ public final class ManagerFootprintBenchmark {
     @SuppressWarnings("SystemOut") // the parent process reads standard output
     private static void runRestartedManager(Path directory, int members) throws Exception {
         try (ReplicatedLog log = openLog(directory);
-                EmbeddedFabric fabric = EmbeddedFabric.open(log, POOLS, SEALING_KEY, InstantSource.system())) {
+                DefaultEmbeddedFabric fabric =
+                        DefaultEmbeddedFabric.open(log, POOLS, SEALING_KEY, InstantSource.system())) {
             if (fabric.fabric().view().nodes().size() < members) {
                 throw new IllegalStateException(
                         "the restarted manager has fewer than the expected " + members + " nodes in its state");
@@ -121,7 +122,8 @@ public final class ManagerFootprintBenchmark {
         long heapPerMember;
         long snapshotBytes;
         try (ReplicatedLog log = openLog(directory);
-                EmbeddedFabric fabric = EmbeddedFabric.open(log, POOLS, SEALING_KEY, InstantSource.system())) {
+                DefaultEmbeddedFabric fabric =
+                        DefaultEmbeddedFabric.open(log, POOLS, SEALING_KEY, InstantSource.system())) {
             JoinRequestGenerator generator = new JoinRequestGenerator(issueToken(fabric));
             configureHubTopology(fabric, generator);
             join(fabric, generator, members / 10);
@@ -172,7 +174,7 @@ public final class ManagerFootprintBenchmark {
         return String.format(Locale.ROOT, "%,.1f", value);
     }
 
-    private static String issueToken(EmbeddedFabric fabric) {
+    private static String issueToken(DefaultEmbeddedFabric fabric) {
         return fabric.tokens()
                 .issue(
                         ACTOR,
@@ -184,7 +186,7 @@ public final class ManagerFootprintBenchmark {
     }
 
     /** Switches to the hub-and-spoke topology. Join latency then does not grow with the number of nodes. */
-    private void configureHubTopology(EmbeddedFabric fabric, JoinRequestGenerator generator) {
+    private void configureHubTopology(DefaultEmbeddedFabric fabric, JoinRequestGenerator generator) {
         NodeId hub = fabric.admission()
                 .join(generator.next(SimulatedNodeCredentials.endpoints(1, FIRST_PORT)), "127.0.0.1")
                 .toCompletableFuture()
@@ -196,7 +198,7 @@ public final class ManagerFootprintBenchmark {
         submit(fabric, new SetMeshPolicy(new MeshSettings(Topology.HUB, null)));
     }
 
-    private void submit(EmbeddedFabric fabric, Command command) {
+    private void submit(DefaultEmbeddedFabric fabric, Command command) {
         var unused = fabric.fabric()
                 .submit(ACTOR, new RequestId("bench-" + requestCount++), command)
                 .toCompletableFuture()
@@ -204,7 +206,7 @@ public final class ManagerFootprintBenchmark {
                 .orThrow();
     }
 
-    private static void join(EmbeddedFabric fabric, JoinRequestGenerator generator, int count)
+    private static void join(DefaultEmbeddedFabric fabric, JoinRequestGenerator generator, int count)
             throws InterruptedException {
         Semaphore permits = new Semaphore(MAX_IN_FLIGHT);
         AtomicReference<Throwable> failure = new AtomicReference<>();
@@ -233,7 +235,7 @@ public final class ManagerFootprintBenchmark {
         return new CompletableFuture<>().completeOnTimeout(null, duration.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    private double maxCommandLatencyMillis(EmbeddedFabric fabric, CompletableFuture<?> until) {
+    private double maxCommandLatencyMillis(DefaultEmbeddedFabric fabric, CompletableFuture<?> until) {
         long maxNanos = 0;
         while (!until.isDone()) {
             long startNanos = System.nanoTime();

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.cli.RootCommand;
-import io.wgfabric.javalin.http.RestServer;
+import io.wgfabric.javalin.internal.RestServer;
 import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
 import io.wgfabric.manager.internal.server.ManagerDependencies;
 import io.wgfabric.manager.internal.server.ManagerServer;

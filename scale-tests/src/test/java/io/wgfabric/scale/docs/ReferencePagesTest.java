@@ -5,7 +5,7 @@ import static java.util.stream.Collectors.toCollection;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.storage.NodeDataFileName;
 import java.nio.file.Path;

@@ -4,10 +4,10 @@ import static io.wgfabric.simulation.machine.ExternalCommandRunner.args;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.wgfabric.manager.internal.rest.auth.WebUiSessionStore;
+import io.wgfabric.manager.internal.rest.messages.ApiResponses.SignInLink;
 import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
-import io.wgfabric.protocol.internal.wire.ApiResponses.SignInLink;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;

@@ -8,7 +8,7 @@ import io.wgfabric.agent.internal.firewall.NftablesFirewall;
 import io.wgfabric.agent.internal.underlay.LocalNetworkMonitor;
 import io.wgfabric.agent.internal.wireguard.RouteConfig.ExitDns;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.DnsSettings;
+import io.wgfabric.api.net.DnsUpstream;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.GatewaySettings;
@@ -157,7 +157,7 @@ public final class DnsConfigurator {
                         Stream.of(
                                 DnsServer.SEARCH_PREFIX + netmap.dnsOrDefault().domain()),
                         DnsServer.localDomains(netmap).stream().filter(domain -> !names.isTaken(domain)),
-                        netmap.dnsOrDefault().upstreams().stream().map(DnsSettings.Upstream::domain))
+                        netmap.dnsOrDefault().upstreams().stream().map(DnsUpstream::domain))
                 .flatMap(Function.identity())
                 .distinct()
                 .toList();

@@ -1,8 +1,8 @@
 package io.wgfabric.agent.internal.dns;
 
+import io.wgfabric.api.internal.state.DnsSettings;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.DnsRecord;
-import io.wgfabric.api.net.DnsSettings;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;

@@ -1,7 +1,7 @@
 package io.wgfabric.agent.internal.dns;
 
+import io.wgfabric.api.internal.state.DnsSettings;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.DnsSettings;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.system.UnderlayAddressFinder;
 import java.lang.System.Logger;

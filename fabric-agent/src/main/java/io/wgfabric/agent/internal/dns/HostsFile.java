@@ -2,8 +2,8 @@ package io.wgfabric.agent.internal.dns;
 
 import io.wgfabric.agent.internal.system.PrivilegedHelper;
 import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.internal.state.DnsSettings;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.DnsSettings;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;

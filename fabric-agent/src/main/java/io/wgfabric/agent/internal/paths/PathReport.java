@@ -2,9 +2,9 @@ package io.wgfabric.agent.internal.paths;
 
 import io.wgfabric.agent.internal.relay.RelayStatus;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.internal.TunnelStatus;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.TunnelStatus;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

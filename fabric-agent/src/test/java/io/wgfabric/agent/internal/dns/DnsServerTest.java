@@ -10,15 +10,16 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.internal.state.DnsSettings;
+import io.wgfabric.api.internal.state.Topology;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.DnsName;
 import io.wgfabric.api.net.DnsRecord;
-import io.wgfabric.api.net.DnsSettings;
+import io.wgfabric.api.net.DnsUpstream;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodePublicKeys;
-import io.wgfabric.api.node.Topology;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.protocol.internal.crypto.PrivateKey;
@@ -237,7 +238,7 @@ final class DnsServerTest {
         2 | _db._tcp.fabric.internal SRV  | NOERROR 1 2 3 n3.fabric.internal.
         """)
     void hubResolvesOnlyNamesVisibleToClient(int from, String question, String expected) throws IOException {
-        start(DNS.withUpstream(new DnsSettings.Upstream("corp.example", List.of(endpoint(9)))), 1, 2, 3, 4, 5, 6);
+        start(DNS.withUpstream(new DnsUpstream("corp.example", List.of(endpoint(9)))), 1, 2, 3, 4, 5, 6);
         assertEquals(expected, resolve(from, question.replace("@", net.split("\\.", -1)[2] + ".77.127.in-addr.arpa")));
     }
 

@@ -5,21 +5,22 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.AuditEntry;
-import io.wgfabric.api.Command;
-import io.wgfabric.api.CommandOutcome;
-import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.net.Address;
+import io.wgfabric.api.security.AccessLevel;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.Operator;
 import io.wgfabric.cli.RootCommand;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.crypto.OperatorCredential;
 import io.wgfabric.manager.internal.storage.DataDirectory;
 import io.wgfabric.manager.internal.storage.OperatorCredentialFile;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.codec.Json;
-import io.wgfabric.protocol.internal.crypto.OperatorCredential;
 import io.wgfabric.protocol.internal.storage.AtomicFiles;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -129,7 +130,7 @@ class AuditLogTailTest extends ClusterTestBase {
         ManagerServer first = cluster.init("m1");
         ManagerServer second = cluster.joinManager("m2", first);
         OperatorCredential credential = OperatorCredential.generate();
-        Operator viewer = new Operator(credential.id(), "second", Operator.AccessLevel.VIEWER, credential.hash());
+        Operator viewer = new Operator(credential.id(), "second", AccessLevel.VIEWER, credential.hash());
         submit(first, new Command.CreateOperator(viewer));
         List<RunningCommand> followers = new ArrayList<>();
         try {

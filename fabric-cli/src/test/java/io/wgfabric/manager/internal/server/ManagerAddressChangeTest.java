@@ -4,9 +4,9 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.node.ManagerEndpoints;
-import io.wgfabric.api.node.Node;
-import io.wgfabric.javalin.http.RestServer;
+import io.wgfabric.javalin.internal.RestServer;
 import io.wgfabric.manager.internal.storage.DataDirectory;
 import io.wgfabric.manager.internal.storage.HostPort;
 import io.wgfabric.manager.internal.storage.ServerSettings;

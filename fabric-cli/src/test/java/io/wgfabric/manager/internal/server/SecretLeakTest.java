@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.internal.NodeClientFactory;
-import io.wgfabric.api.Cluster;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.NodeEndpoints;

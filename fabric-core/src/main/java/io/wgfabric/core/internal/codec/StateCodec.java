@@ -1,14 +1,15 @@
 package io.wgfabric.core.internal.codec;
 
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
-import io.wgfabric.api.Command;
-import io.wgfabric.api.CommandOutcome;
+import io.wgfabric.api.ChangeEvent;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.state.CommandRegistry;
 import io.wgfabric.core.internal.state.model.CommandEnvelope;
 import io.wgfabric.core.internal.state.model.FabricState;
-import io.wgfabric.protocol.internal.codec.CodecException;
 import io.wgfabric.protocol.internal.codec.Json;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
@@ -29,9 +30,14 @@ import tools.jackson.databind.jsontype.impl.TypeIdResolverBase;
  * <p>Decoding throws {@link CodecException} for invalid input.
  */
 public final class StateCodec {
-    /** The shared mapper, extended by the type tags of commands. */
-    static final JsonMapper MAPPER =
-            Json.mapper().rebuild().addMixIn(Command.class, CommandMixin.class).build();
+    /** The shared mapper, extended by the type tags of commands, events and outcomes. */
+    public static final JsonMapper MAPPER = Json.mapper()
+            .rebuild()
+            .addMixIn(Command.class, CommandMixin.class)
+            .addMixIn(Event.class, JsonTypeTags.EventMixin.class)
+            .addMixIn(ChangeEvent.class, JsonTypeTags.ChangeEventMixin.class)
+            .addMixIn(CommandOutcome.class, JsonTypeTags.OutcomeMixin.class)
+            .build();
 
     private static final LongAdder DECODE_COUNT = new LongAdder();
 

@@ -1,7 +1,6 @@
 package io.wgfabric.core.internal.log;
 
 import io.wgfabric.core.internal.log.ReplicatedLogException.Outcome;
-import io.wgfabric.protocol.internal.wire.RaftRole;
 import java.time.Duration;
 import java.util.Set;
 import java.util.SortedSet;

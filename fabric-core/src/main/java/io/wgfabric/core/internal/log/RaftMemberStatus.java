@@ -1,6 +1,5 @@
 package io.wgfabric.core.internal.log;
 
-import io.wgfabric.protocol.internal.wire.RaftRole;
 import java.util.Set;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;

@@ -1,12 +1,12 @@
 package io.wgfabric.core.internal.manager;
 
-import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Operator;
+import io.wgfabric.api.internal.state.SigningKeyType;
+import io.wgfabric.api.internal.state.SigningKeyVersions;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.security.Operator;
-import io.wgfabric.api.security.SigningKeyType;
-import io.wgfabric.api.security.SigningKeyVersions;
 import io.wgfabric.core.internal.backup.Backup;
 import io.wgfabric.core.internal.replica.OfflineStateLoader;
 import io.wgfabric.core.internal.state.InternalCommand.BootstrapCluster;

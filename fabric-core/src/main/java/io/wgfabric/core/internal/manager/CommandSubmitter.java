@@ -1,11 +1,11 @@
 package io.wgfabric.core.internal.manager;
 
-import io.wgfabric.api.Command;
-import io.wgfabric.api.CommandOutcome;
-import io.wgfabric.api.Fabric;
-import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.command.Fabric;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Instant;

@@ -1,9 +1,9 @@
 package io.wgfabric.core.internal.manager;
 
-import io.wgfabric.api.Cluster;
-import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.node.ManagerEndpoints;
-import io.wgfabric.api.node.Node;
 import io.wgfabric.core.internal.state.InternalCommand.RaiseLevel;
 import java.util.Objects;
 import java.util.OptionalInt;

@@ -1,15 +1,15 @@
 package io.wgfabric.core.internal.manager;
 
-import io.wgfabric.api.Cluster;
-import io.wgfabric.api.Command;
-import io.wgfabric.api.CommandOutcome;
-import io.wgfabric.api.Event;
-import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.IdentityProvider;
+import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.IdentityProvider;
-import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.state.InternalCommand.SetIdentityProviderWithSecret;
 import io.wgfabric.protocol.internal.SigningKeyNames;

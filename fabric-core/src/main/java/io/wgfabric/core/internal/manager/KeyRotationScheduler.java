@@ -1,12 +1,12 @@
 package io.wgfabric.core.internal.manager;
 
-import io.wgfabric.api.Cluster;
-import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.MeshSettings;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.PresharedKeyState;
 import io.wgfabric.api.node.InterfaceSlot;
-import io.wgfabric.api.node.MeshSettings;
-import io.wgfabric.api.node.Node;
-import io.wgfabric.api.security.PresharedKeyState;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,8 +1,8 @@
 package io.wgfabric.core.internal.manager;
 
-import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.protocol.internal.netmap.HubAndSpokeNetmapFactory;
 import io.wgfabric.protocol.internal.netmap.Netmap;

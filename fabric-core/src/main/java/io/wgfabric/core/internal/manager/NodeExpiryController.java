@@ -1,9 +1,9 @@
 package io.wgfabric.core.internal.manager;
 
-import io.wgfabric.api.Command.RemoveNode;
-import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.node.Node;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.core.internal.command.Command.RemoveNode;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.state.InternalCommand.EndQuarantine;
 import java.time.Duration;

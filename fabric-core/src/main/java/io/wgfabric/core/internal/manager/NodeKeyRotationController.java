@@ -4,13 +4,13 @@ import static io.wgfabric.core.internal.manager.LeaderControlLoop.DRAIN_DELAY;
 import static io.wgfabric.core.internal.manager.LeaderControlLoop.PHASE_TIMEOUT;
 import static io.wgfabric.core.internal.manager.LeaderControlLoop.SKIP_SILENT_AFTER;
 
-import io.wgfabric.api.Command.RotateNodeKey;
-import io.wgfabric.api.CommandOutcome;
-import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
-import io.wgfabric.api.node.KeyRotation;
-import io.wgfabric.api.node.Node;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.KeyRotation;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.core.internal.command.Command.RotateNodeKey;
+import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.state.InternalCommand.AdvanceRotation;
 import io.wgfabric.protocol.internal.netmap.HubAndSpokeNetmapFactory;

@@ -1,16 +1,16 @@
 package io.wgfabric.core.internal.manager;
 
-import io.wgfabric.api.Cluster;
-import io.wgfabric.api.CommandOutcome;
-import io.wgfabric.api.Event;
-import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.node.Node;
+import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.PresharedKeyState;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.PresharedKeyState;
+import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.crypto.PresharedKeyDerivation;
 import io.wgfabric.core.internal.crypto.PresharedKeyDerivation.PeerKey;
 import io.wgfabric.core.internal.replica.FabricStateReplica;

@@ -1,8 +1,8 @@
 package io.wgfabric.core.internal.manager;
 
-import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.node.Node;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import java.lang.System.Logger;

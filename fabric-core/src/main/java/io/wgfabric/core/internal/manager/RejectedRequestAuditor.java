@@ -1,11 +1,11 @@
 package io.wgfabric.core.internal.manager;
 
 import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.Fabric;
-import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.internal.command.Fabric;
 import io.wgfabric.core.internal.state.InternalCommand.RecordRefusal;
 import io.wgfabric.protocol.internal.ratelimit.ClientIpNormalizer;
 import java.util.LinkedHashMap;

@@ -1,7 +1,7 @@
 package io.wgfabric.core.internal.manager;
 
-import io.wgfabric.api.Command;
-import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

@@ -1,12 +1,12 @@
 package io.wgfabric.core.internal.manager;
 
-import io.wgfabric.api.Command;
-import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.internal.state.DeviceTunnelOptions;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.Topology;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.DeviceTunnelOptions;
-import io.wgfabric.api.node.Node;
-import io.wgfabric.api.node.Topology;
+import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.presence.NodePresenceTracker.DeviceSession;
 import io.wgfabric.core.internal.state.InternalCommand;

@@ -1,15 +1,15 @@
 package io.wgfabric.core.internal.manager;
 
-import io.wgfabric.api.CommandOutcome;
-import io.wgfabric.api.Event;
-import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.node.Node;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.SealingKeyState;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.SealingKeyState;
+import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.crypto.ManagerEncryptionKey;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.state.InternalCommand.RotateSealingKey;

@@ -1,10 +1,10 @@
 package io.wgfabric.core.internal.manager;
 
-import io.wgfabric.api.Command.RetireSigningKey;
-import io.wgfabric.api.FabricStateView;
-import io.wgfabric.api.security.SigningKeyType;
-import io.wgfabric.api.security.SigningKeyVersions;
-import io.wgfabric.api.security.Token;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.SigningKeyType;
+import io.wgfabric.api.internal.state.SigningKeyVersions;
+import io.wgfabric.api.internal.state.Token;
+import io.wgfabric.core.internal.command.Command.RetireSigningKey;
 import io.wgfabric.core.internal.state.InternalCommand.UseSigningKey;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.crypto.CertificateRenewalPolicy;

@@ -1,17 +1,17 @@
 package io.wgfabric.core.internal.manager;
 
-import io.wgfabric.api.Command.RetireSigningKey;
-import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.Event;
-import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.SigningKeyType;
+import io.wgfabric.api.internal.state.SigningKeyVersions;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.SigningKeyType;
-import io.wgfabric.api.security.SigningKeyVersions;
+import io.wgfabric.core.internal.command.Command.RetireSigningKey;
+import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.state.InternalCommand.RotateSigningKey;
 import io.wgfabric.protocol.internal.SigningKeyNames;

@@ -1,8 +1,8 @@
 package io.wgfabric.core.internal.presence;
 
-import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.node.Node;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.netmap.HubAndSpokeNetmapFactory;
 import io.wgfabric.protocol.internal.wire.Heartbeat;

@@ -2,13 +2,13 @@ package io.wgfabric.core.internal.replica;
 
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.AuditLogCursor;
-import io.wgfabric.api.Event;
+import io.wgfabric.api.ChangeEvent;
 import io.wgfabric.api.EventBatch;
-import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.TokenId;
-import io.wgfabric.api.node.Node;
-import io.wgfabric.api.node.RemovedNode;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.RemovedNode;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.state.model.AuditLogHashChain;
 import io.wgfabric.core.internal.state.model.FabricState;
@@ -35,29 +35,30 @@ final class ChangeFeed {
             return Optional.empty();
         }
         long last = Math.min(chain.count(), cursor.entry() + MAX_ENTRIES);
-        List<Event> events = chain.entries().subMap(cursor.entry(), false, last, true).values().stream()
+        List<ChangeEvent> events = chain.entries().subMap(cursor.entry(), false, last, true).values().stream()
                 .filter(entry -> entry.outcome().equals("accepted"))
                 .flatMap(entry -> events(entry, view))
                 .toList();
         return Optional.of(new EventBatch(events, new AuditLogCursor(epoch, last), false));
     }
 
-    private static Stream<Event> events(AuditEntry entry, FabricStateView view) {
+    private static Stream<ChangeEvent> events(AuditEntry entry, FabricStateView view) {
         String subject = entry.subject();
         return switch (entry.action()) {
-            case "create-token" -> Stream.of(new Event.TokenCreated(new TokenId(subject)));
-            case "revoke-token" -> Stream.of(new Event.TokenRevoked(new TokenId(subject)));
+            case "create-token" -> Stream.of(new ChangeEvent.TokenCreated(new TokenId(subject)));
+            case "revoke-token" -> Stream.of(new ChangeEvent.TokenRevoked(new TokenId(subject)));
             case "join-node", "add-device" -> joinEvents(new NodeId(subject), entry.actor());
             case "set-gateways" -> importEvents(entry, view);
-            case "remove-node" -> Stream.of(new Event.NodeLeft(new NodeId(subject)));
-            default -> NodeId.isValid(subject) ? Stream.of(new Event.NodeChanged(new NodeId(subject))) : Stream.empty();
+            case "remove-node" -> Stream.of(new ChangeEvent.NodeRemoved(new NodeId(subject)));
+            default ->
+                NodeId.isValid(subject) ? Stream.of(new ChangeEvent.NodeChanged(new NodeId(subject))) : Stream.empty();
         };
     }
 
-    private static Stream<Event> joinEvents(NodeId node, Actor actor) {
-        Event joined = new Event.NodeJoined(node);
+    private static Stream<ChangeEvent> joinEvents(NodeId node, Actor actor) {
+        ChangeEvent joined = new ChangeEvent.NodeJoined(node);
         return actor.kind() == Actor.Kind.TOKEN
-                ? Stream.of(new Event.TokenUsed(new TokenId(actor.id()), node), joined)
+                ? Stream.of(new ChangeEvent.TokenUsed(new TokenId(actor.id()), node), joined)
                 : Stream.of(joined);
     }
 
@@ -65,10 +66,10 @@ final class ChangeFeed {
      * Returns the join events for a bulk import of WireGuard clients. The clients of one import share an audit entry,
      * so they are found by join time.
      */
-    private static Stream<Event> importEvents(AuditEntry entry, FabricStateView view) {
+    private static Stream<ChangeEvent> importEvents(AuditEntry entry, FabricStateView view) {
         return Stream.concat(view.nodes().stream(), view.removedNodes().stream().map(RemovedNode::node))
                 .filter(node -> node.isDevice() && node.joined().equals(entry.time()))
                 .map(Node::id)
-                .map(Event.NodeJoined::new);
+                .map(ChangeEvent.NodeJoined::new);
     }
 }

@@ -1,6 +1,6 @@
 package io.wgfabric.core.internal.replica;
 
-import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.log.ReplicatedStateMachine;
 import io.wgfabric.core.internal.state.FabricStateMachine;

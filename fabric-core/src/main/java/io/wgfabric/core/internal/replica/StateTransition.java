@@ -1,7 +1,7 @@
 package io.wgfabric.core.internal.replica;
 
-import io.wgfabric.api.Event;
-import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.core.internal.command.Event;
 import java.util.List;
 
 /** The effect of one accepted command on the cluster state. Immutable. */

@@ -2,7 +2,7 @@ package io.wgfabric.core.internal.state;
 
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.Message;
-import io.wgfabric.api.common.MessageCode;
+import io.wgfabric.api.internal.MessageCode;
 import org.jspecify.annotations.Nullable;
 
 /**

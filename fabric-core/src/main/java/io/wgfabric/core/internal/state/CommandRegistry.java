@@ -6,39 +6,39 @@ import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequir
 import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.self;
 import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.system;
 
-import io.wgfabric.api.Command;
-import io.wgfabric.api.Command.AddPool;
-import io.wgfabric.api.Command.ApproveNode;
-import io.wgfabric.api.Command.ApproveRoutes;
-import io.wgfabric.api.Command.ChangeDns;
-import io.wgfabric.api.Command.CreateOperator;
-import io.wgfabric.api.Command.QuarantineNode;
-import io.wgfabric.api.Command.ReleaseAddress;
-import io.wgfabric.api.Command.ReleaseNode;
-import io.wgfabric.api.Command.RemoveNode;
-import io.wgfabric.api.Command.RemovePool;
-import io.wgfabric.api.Command.RenameNode;
-import io.wgfabric.api.Command.RenewDevice;
-import io.wgfabric.api.Command.RenewNode;
-import io.wgfabric.api.Command.ReserveAddress;
-import io.wgfabric.api.Command.RetireSigningKey;
-import io.wgfabric.api.Command.RevokeOperator;
-import io.wgfabric.api.Command.RevokeToken;
-import io.wgfabric.api.Command.RotateNodeKey;
-import io.wgfabric.api.Command.SetHub;
-import io.wgfabric.api.Command.SetIdentityProvider;
-import io.wgfabric.api.Command.SetMeshPolicy;
-import io.wgfabric.api.Command.SetPolicy;
-import io.wgfabric.api.Command.SetTime;
-import io.wgfabric.api.Command.SetUpstream;
-import io.wgfabric.api.Command.TagNode;
-import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.security.AccessLevel;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Authorizer;
-import io.wgfabric.api.security.Operator;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.Command.AddPool;
+import io.wgfabric.core.internal.command.Command.ApproveNode;
+import io.wgfabric.core.internal.command.Command.ApproveRoutes;
+import io.wgfabric.core.internal.command.Command.ChangeDns;
+import io.wgfabric.core.internal.command.Command.CreateOperator;
+import io.wgfabric.core.internal.command.Command.QuarantineNode;
+import io.wgfabric.core.internal.command.Command.ReleaseAddress;
+import io.wgfabric.core.internal.command.Command.ReleaseNode;
+import io.wgfabric.core.internal.command.Command.RemoveNode;
+import io.wgfabric.core.internal.command.Command.RemovePool;
+import io.wgfabric.core.internal.command.Command.RenameNode;
+import io.wgfabric.core.internal.command.Command.RenewDevice;
+import io.wgfabric.core.internal.command.Command.RenewNode;
+import io.wgfabric.core.internal.command.Command.ReserveAddress;
+import io.wgfabric.core.internal.command.Command.RetireSigningKey;
+import io.wgfabric.core.internal.command.Command.RevokeOperator;
+import io.wgfabric.core.internal.command.Command.RevokeToken;
+import io.wgfabric.core.internal.command.Command.RotateNodeKey;
+import io.wgfabric.core.internal.command.Command.SetHub;
+import io.wgfabric.core.internal.command.Command.SetIdentityProvider;
+import io.wgfabric.core.internal.command.Command.SetMeshPolicy;
+import io.wgfabric.core.internal.command.Command.SetPolicy;
+import io.wgfabric.core.internal.command.Command.SetTime;
+import io.wgfabric.core.internal.command.Command.SetUpstream;
+import io.wgfabric.core.internal.command.Command.TagNode;
 import io.wgfabric.core.internal.state.InternalCommand.AddDevice;
 import io.wgfabric.core.internal.state.InternalCommand.AddTenant;
 import io.wgfabric.core.internal.state.InternalCommand.AdvanceRotation;
@@ -121,8 +121,7 @@ public final class CommandRegistry {
             define(
                     "recover-cluster/1",
                     RecoverCluster.class,
-                    c -> new PermissionRequirement(
-                            c.survivor(), null, false, false, Operator.AccessLevel.OPERATOR, false, true),
+                    c -> new PermissionRequirement(c.survivor(), null, false, false, AccessLevel.OPERATOR, false, true),
                     ClusterLifecycleHandler::recover),
             define(
                     "rotate-sealing-key/1",

@@ -3,18 +3,19 @@ package io.wgfabric.core.internal.state;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
-import io.wgfabric.api.Cluster;
-import io.wgfabric.api.Command;
-import io.wgfabric.api.Command.ChangeDns;
 import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.Event;
-import io.wgfabric.api.common.ClusterLimits;
-import io.wgfabric.api.common.MessageCode;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.DnsSettings;
 import io.wgfabric.api.net.DnsName;
 import io.wgfabric.api.net.DnsRecord;
-import io.wgfabric.api.net.DnsSettings;
+import io.wgfabric.api.net.DnsUpstream;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.Command.ChangeDns;
+import io.wgfabric.core.internal.command.Event;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -89,7 +90,7 @@ final class DnsHandler {
 
     static CommandHandlerResult setUpstream(StateTransaction tx, Command.SetUpstream command) {
         Cluster cluster = tx.requireCluster();
-        DnsSettings.Upstream upstream = command.upstream();
+        DnsUpstream upstream = command.upstream();
         CommandHandlerResult reserved = upstream.servers().isEmpty() ? null : validateDomain(upstream.domain());
         if (reserved != null) {
             return reserved;

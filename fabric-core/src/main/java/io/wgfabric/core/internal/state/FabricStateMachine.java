@@ -1,15 +1,15 @@
 package io.wgfabric.core.internal.state;
 
 import io.wgfabric.api.AuditEntry;
-import io.wgfabric.api.Command;
-import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.Message;
-import io.wgfabric.api.common.MessageCode;
+import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.state.model.AuditLogHashChain;
 import io.wgfabric.core.internal.state.model.CommandEnvelope;
 import io.wgfabric.core.internal.state.model.FabricState;

@@ -3,12 +3,12 @@ package io.wgfabric.core.internal.state;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
-import io.wgfabric.api.Cluster;
-import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.Event;
-import io.wgfabric.api.common.MessageCode;
+import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.node.ManagerEndpoints;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.Event;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

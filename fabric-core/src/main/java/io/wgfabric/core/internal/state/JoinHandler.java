@@ -4,19 +4,20 @@ import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
 import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.Message;
-import io.wgfabric.api.common.MessageCode;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.Node.NameOrigin;
+import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.InterfaceSlot;
-import io.wgfabric.api.node.Node;
-import io.wgfabric.api.node.Node.NameOrigin;
 import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.api.node.NodeState;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.Token;
 import io.wgfabric.core.internal.state.InternalCommand.JoinNode;
 import io.wgfabric.core.internal.state.model.AddressAllocator;
 import java.util.ArrayList;
@@ -81,8 +82,8 @@ final class JoinHandler {
 
     static Node.Status initialStatus(StateTransaction tx, @Nullable Token token, NodeName name) {
         return token != null && token.needsApproval()
-                ? new Node.Status(Node.State.PENDING, tx.time, pendingCause(tx, name), null, tx.actor)
-                : new Node.Status(Node.State.ACTIVE, tx.time, MessageCode.JOINED.with(), null, tx.actor);
+                ? new Node.Status(NodeState.PENDING, tx.time, pendingCause(tx, name), null, tx.actor)
+                : new Node.Status(NodeState.ACTIVE, tx.time, MessageCode.JOINED.with(), null, tx.actor);
     }
 
     static Message pendingCause(StateTransaction tx, NodeName name) {

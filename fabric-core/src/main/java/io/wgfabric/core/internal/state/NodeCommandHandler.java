@@ -3,22 +3,23 @@ package io.wgfabric.core.internal.state;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
-import io.wgfabric.api.Command.ApproveNode;
-import io.wgfabric.api.Command.RemoveNode;
-import io.wgfabric.api.Command.RenameNode;
-import io.wgfabric.api.Command.RenewDevice;
-import io.wgfabric.api.Command.RenewNode;
-import io.wgfabric.api.Command.TagNode;
 import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.Message;
-import io.wgfabric.api.common.MessageCode;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.GatewaySettings;
-import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.node.NodeState;
+import io.wgfabric.core.internal.command.Command.ApproveNode;
+import io.wgfabric.core.internal.command.Command.RemoveNode;
+import io.wgfabric.core.internal.command.Command.RenameNode;
+import io.wgfabric.core.internal.command.Command.RenewDevice;
+import io.wgfabric.core.internal.command.Command.RenewNode;
+import io.wgfabric.core.internal.command.Command.TagNode;
 import io.wgfabric.core.internal.state.InternalCommand.UpdateNode;
 import java.time.Instant;
 import java.util.Collections;
@@ -49,7 +50,7 @@ final class NodeCommandHandler {
         Node approved = node.withNameOrigin(Node.NameOrigin.OPERATOR);
         tx.updateNode(
                 node.isPending()
-                        ? approved.withState(Node.State.ACTIVE, tx.time, MessageCode.APPROVED.with(), null, tx.actor)
+                        ? approved.withState(NodeState.ACTIVE, tx.time, MessageCode.APPROVED.with(), null, tx.actor)
                         : approved);
         return accepted(node.id(), MessageCode.NODE_NAME, node.name());
     }
@@ -129,7 +130,7 @@ final class NodeCommandHandler {
                     node.isPending() ? MessageCode.RENEWAL_OF_PENDING_NODE : MessageCode.RENEWAL_OF_QUARANTINED_NODE;
             return rejected(node.id(), Reason.NODE_WRONG_STATE, code, node.name());
         }
-        tx.updateNode(node.withState(Node.State.ACTIVE, tx.time, MessageCode.RENEWED.with(), null, tx.actor));
+        tx.updateNode(node.withState(NodeState.ACTIVE, tx.time, MessageCode.RENEWED.with(), null, tx.actor));
         return accepted(node.id(), MessageCode.NODE_NAME, node.name());
     }
 

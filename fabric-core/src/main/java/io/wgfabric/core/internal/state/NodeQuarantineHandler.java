@@ -3,15 +3,16 @@ package io.wgfabric.core.internal.state;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
-import io.wgfabric.api.Command.QuarantineNode;
-import io.wgfabric.api.Command.ReleaseNode;
 import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.Message;
-import io.wgfabric.api.common.MessageCode;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.node.Node;
-import io.wgfabric.api.security.Token;
+import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.Token;
+import io.wgfabric.api.node.NodeState;
+import io.wgfabric.core.internal.command.Command.QuarantineNode;
+import io.wgfabric.core.internal.command.Command.ReleaseNode;
 import io.wgfabric.core.internal.state.InternalCommand.EndQuarantine;
 import java.time.Duration;
 import java.time.Instant;
@@ -97,7 +98,7 @@ final class NodeQuarantineHandler {
     }
 
     private static void applyQuarantine(StateTransaction tx, Node node, Message reason, @Nullable Instant until) {
-        tx.updateNode(node.withRotation(null).withState(Node.State.QUARANTINED, tx.time, reason, until, tx.actor));
+        tx.updateNode(node.withRotation(null).withState(NodeState.QUARANTINED, tx.time, reason, until, tx.actor));
         SubnetRoutingHandler.failOverRoutes(tx, node);
     }
 
@@ -114,7 +115,7 @@ final class NodeQuarantineHandler {
         if (node.isSelfNamed() && NameGuard.isReferenced(tx, node.name())) {
             // The node was quarantined while it was pending, and its name still needs approval.
             tx.updateNode(node.withState(
-                    Node.State.PENDING, tx.time, JoinHandler.pendingCause(tx, node.name()), null, tx.actor));
+                    NodeState.PENDING, tx.time, JoinHandler.pendingCause(tx, node.name()), null, tx.actor));
         } else {
             activate(tx, node, MessageCode.RELEASED);
         }
@@ -145,6 +146,6 @@ final class NodeQuarantineHandler {
     }
 
     private static void activate(StateTransaction tx, Node node, MessageCode cause) {
-        tx.updateNode(node.withState(Node.State.ACTIVE, tx.time, cause.with(), null, tx.actor));
+        tx.updateNode(node.withState(NodeState.ACTIVE, tx.time, cause.with(), null, tx.actor));
     }
 }

@@ -3,17 +3,17 @@ package io.wgfabric.core.internal.state;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
-import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.Event;
-import io.wgfabric.api.common.MessageCode;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.common.OperatorId;
-import io.wgfabric.api.node.Node;
+import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.Operator;
+import io.wgfabric.api.internal.state.OperatorId;
+import io.wgfabric.api.security.AccessLevel;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.Operator;
-import io.wgfabric.api.security.Operator.AccessLevel;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.Event;
 import org.jspecify.annotations.Nullable;
 
 /**

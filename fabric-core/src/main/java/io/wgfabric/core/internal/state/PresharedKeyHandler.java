@@ -3,15 +3,15 @@ package io.wgfabric.core.internal.state;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
-import io.wgfabric.api.Cluster;
 import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.Event;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.MessageCode;
+import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.PresharedKeyState;
 import io.wgfabric.api.node.InterfaceSlot;
-import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.NodePublicKeys;
-import io.wgfabric.api.security.PresharedKeyState;
+import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.state.InternalCommand.SetPresharedKeys;
 import java.util.TreeSet;
 

@@ -4,12 +4,12 @@ import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
 import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.Event;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.MessageCode;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.node.Node;
-import io.wgfabric.api.security.SealingKeyState;
+import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.SealingKeyState;
+import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.state.InternalCommand.RotateSealingKey;
 import java.util.Collection;
 import java.util.Objects;

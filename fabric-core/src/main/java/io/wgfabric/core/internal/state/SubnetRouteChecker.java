@@ -4,12 +4,12 @@ import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.Message;
-import io.wgfabric.api.common.MessageCode;
+import io.wgfabric.api.internal.AddressRanges;
+import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.AddressRanges;
-import io.wgfabric.api.net.DnsSettings;
+import io.wgfabric.api.net.DnsUpstream;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.Node;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -65,7 +65,7 @@ final class SubnetRouteChecker {
         if (AddressRanges.METADATA.stream().anyMatch(route::overlaps)) {
             return MessageCode.DESTINATION_METADATA.with();
         }
-        for (DnsSettings.Upstream upstream : tx.requireCluster().dns().upstreams()) {
+        for (DnsUpstream upstream : tx.requireCluster().dns().upstreams()) {
             if (upstream.servers().stream().anyMatch(server -> route.contains(server.address()))) {
                 return MessageCode.DESTINATION_DNS_SERVER.with(upstream.domain());
             }

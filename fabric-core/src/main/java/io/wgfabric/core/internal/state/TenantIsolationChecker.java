@@ -1,17 +1,17 @@
 package io.wgfabric.core.internal.state;
 
-import io.wgfabric.api.Cluster;
-import io.wgfabric.api.Command;
 import io.wgfabric.api.common.Message;
-import io.wgfabric.api.common.MessageCode;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.Node;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
-import io.wgfabric.api.security.Token;
+import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.state.model.FabricState;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.Cluster;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.state.ClusterStateFixtures;
 import io.wgfabric.core.internal.state.TestStateMachine;

@@ -1,45 +1,47 @@
 package io.wgfabric.core.internal.codec;
 
-import io.wgfabric.api.Command;
-import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection;
-import io.wgfabric.api.Event;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.state.DeviceTunnelOptions;
+import io.wgfabric.api.internal.state.DnsSettings;
+import io.wgfabric.api.internal.state.IdentityProvider;
+import io.wgfabric.api.internal.state.KeyRotation;
+import io.wgfabric.api.internal.state.MeshSettings;
+import io.wgfabric.api.internal.state.Operator;
+import io.wgfabric.api.internal.state.OperatorId;
+import io.wgfabric.api.internal.state.PresharedKeyState;
+import io.wgfabric.api.internal.state.SigningKeyType;
+import io.wgfabric.api.internal.state.SigningKeyVersions;
+import io.wgfabric.api.internal.state.Topology;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.DnsName;
 import io.wgfabric.api.net.DnsRecord;
-import io.wgfabric.api.net.DnsSettings;
+import io.wgfabric.api.net.DnsUpstream;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.AgentlessDeviceSpec;
-import io.wgfabric.api.node.DeviceTunnelOptions;
 import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.api.node.InterfaceSlot;
-import io.wgfabric.api.node.KeyRotation;
 import io.wgfabric.api.node.ManagerEndpoints;
-import io.wgfabric.api.node.MeshSettings;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodePublicKeys;
-import io.wgfabric.api.node.Topology;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
+import io.wgfabric.api.security.AccessLevel;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.IdentityProvider;
-import io.wgfabric.api.security.Operator;
-import io.wgfabric.api.security.PresharedKeyState;
-import io.wgfabric.api.security.SigningKeyType;
-import io.wgfabric.api.security.SigningKeyVersions;
+import io.wgfabric.core.internal.command.AgentlessDeviceSpec;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.state.InternalCommand;
 import io.wgfabric.core.internal.state.InternalCommand.CreateToken;
 import io.wgfabric.core.internal.state.InternalCommand.JoinNode;
@@ -82,7 +84,7 @@ public final class GoldenFileFixtures {
             "fabric",
             List.of("openid"),
             "groups",
-            Map.of("network", Operator.AccessLevel.ADMIN),
+            Map.of("network", AccessLevel.ADMIN),
             Duration.ofMinutes(5),
             "PEM",
             IdentityProvider.ClientAuthMethod.CLIENT_SECRET_BASIC,
@@ -92,11 +94,10 @@ public final class GoldenFileFixtures {
             "fabric",
             List.of("openid", "profile"),
             "groups",
-            new TreeMap<>(Map.of("network", Operator.AccessLevel.ADMIN)),
+            new TreeMap<>(Map.of("network", AccessLevel.ADMIN)),
             Duration.ofMinutes(5));
 
-    public static final Operator OPERATOR =
-            new Operator(OperatorId.of(7), "admin", Operator.AccessLevel.ADMIN, bytes(32, 0x51));
+    public static final Operator OPERATOR = new Operator(OperatorId.of(7), "admin", AccessLevel.ADMIN, bytes(32, 0x51));
     public static final NodePublicKeys KEYS = new NodePublicKeys(key(1), key(2));
     public static final NodeEndpoints ENDPOINTS =
             new NodeEndpoints(List.of(Address.parse("192.0.2.1"), Address.parse("2001:db8::1")), 51820, 51821);
@@ -136,8 +137,8 @@ public final class GoldenFileFixtures {
             "corp.example",
             List.of(new DnsRecord(new NodeName("db"), "10.80.0.9"), new DnsRecord(new NodeName("www"), "web-1")));
 
-    private static final DnsSettings.Upstream UPSTREAM =
-            new DnsSettings.Upstream("corp.example", List.of(Endpoint.parse("10.3.1.53:53")));
+    private static final DnsUpstream UPSTREAM =
+            new DnsUpstream("corp.example", List.of(Endpoint.parse("10.3.1.53:53")));
 
     public static final GatewaySettings GATEWAYS =
             new GatewaySettings(TestStateMachine.key(8), "vpn.example.org", 51_822, List.of(Address.parse("10.8.0.1")));
@@ -349,7 +350,7 @@ public final class GoldenFileFixtures {
     }
 
     static CommandEnvelope envelopeWithUser() {
-        Actor.User user = new Actor.User(PROVIDER.issuer(), "248289761001", "alice", Operator.AccessLevel.ADMIN);
+        Actor.User user = new Actor.User(PROVIDER.issuer(), "248289761001", "alice", AccessLevel.ADMIN);
         return new CommandEnvelope(
                 TIME,
                 LATER,

@@ -4,12 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.Command;
-import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection;
-import io.wgfabric.api.Event;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.MessageCode;
+import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.presence.ClusterClock;
 import io.wgfabric.core.internal.state.CommandRegistry;
 import io.wgfabric.core.internal.state.GoldenSnapshotFixtures;

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.wgfabric.api.Command;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.net.Address;
+import io.wgfabric.core.internal.command.Command;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

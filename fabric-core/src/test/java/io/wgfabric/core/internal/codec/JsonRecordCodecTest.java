@@ -6,14 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.Command;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.internal.TunnelStatus;
 import io.wgfabric.api.net.Endpoint;
-import io.wgfabric.api.node.TunnelStatus;
+import io.wgfabric.api.node.TrafficStats;
+import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.state.GoldenSnapshotFixtures;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
@@ -68,7 +69,7 @@ class JsonRecordCodecTest {
                 "1.2.3",
                 "kernel",
                 3,
-                new Heartbeat.TrafficStats(4L, null, 5, Long.MAX_VALUE),
+                new TrafficStats(4L, null, 5, Long.MAX_VALUE),
                 1,
                 GoldenFileFixtures.bytes(32, 4),
                 0L,

@@ -4,8 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 
-import io.wgfabric.api.Command;
-import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
@@ -15,17 +13,22 @@ import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.TunnelStatus;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.TunnelStatus;
+import io.wgfabric.api.node.TrafficStats;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.backup.Backup;
 import io.wgfabric.core.internal.backup.BackupException;
+import io.wgfabric.core.internal.codec.CodecException;
 import io.wgfabric.core.internal.codec.StateCodec;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.crypto.OperatorCredential;
 import io.wgfabric.core.internal.replica.OfflineStateLoader;
 import io.wgfabric.core.internal.state.ClusterStateFixtures;
 import io.wgfabric.core.internal.state.FabricStateMachine;
@@ -34,7 +37,6 @@ import io.wgfabric.core.internal.state.InternalCommand;
 import io.wgfabric.core.internal.state.TestStateMachine;
 import io.wgfabric.core.internal.state.model.CommandEnvelope;
 import io.wgfabric.core.internal.state.model.FabricState;
-import io.wgfabric.protocol.internal.codec.CodecException;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.crypto.CaCertificate;
 import io.wgfabric.protocol.internal.crypto.CaPin;
@@ -46,7 +48,6 @@ import io.wgfabric.protocol.internal.crypto.JoinToken;
 import io.wgfabric.protocol.internal.crypto.JoinTokenCodec;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
 import io.wgfabric.protocol.internal.crypto.NodeIdentity;
-import io.wgfabric.protocol.internal.crypto.OperatorCredential;
 import io.wgfabric.protocol.internal.crypto.SecretCipher;
 import io.wgfabric.protocol.internal.crypto.TrustBundle;
 import io.wgfabric.protocol.internal.netmap.Netmap;
@@ -278,7 +279,7 @@ final class FuzzTargets {
                 "1.0",
                 "kernel",
                 3,
-                new Heartbeat.TrafficStats(1L, 2L, 3, 4),
+                new TrafficStats(1L, 2L, 3, 4),
                 2,
                 Bytes.of(new byte[32]),
                 1L,

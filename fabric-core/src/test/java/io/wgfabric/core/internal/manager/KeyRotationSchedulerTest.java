@@ -6,15 +6,15 @@ import static io.wgfabric.core.internal.manager.KeyRotationScheduler.RETRY_DELAY
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.wgfabric.api.Command;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.TokenId;
-import io.wgfabric.api.node.MeshSettings;
-import io.wgfabric.api.node.Node;
-import io.wgfabric.api.node.Topology;
+import io.wgfabric.api.internal.state.MeshSettings;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.Topology;
+import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.replica.ReplicatedStateView;
 import io.wgfabric.core.internal.state.InternalCommand;

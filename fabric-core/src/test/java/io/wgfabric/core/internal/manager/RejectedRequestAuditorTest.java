@@ -6,8 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.core.EmbeddedFabric;
+import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
 import io.wgfabric.protocol.internal.ratelimit.ClientIpNormalizer;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AutoClose;
@@ -22,7 +23,8 @@ class RejectedRequestAuditorTest {
     private final RejectedRequestAuditor aggregator = new RejectedRequestAuditor(nanos::get);
 
     @AutoClose
-    private final EmbeddedFabric embedded = EmbeddedFabric.inMemory(List.of(Prefix.parse("10.0.0.0/24")));
+    private final DefaultEmbeddedFabric embedded =
+            DefaultEmbeddedFabric.inMemory(List.of(Prefix.parse("10.0.0.0/24")), InstantSource.system());
 
     private List<AuditEntry> flushAndReadEntries() {
         aggregator.flush(embedded.fabric(), "m1");

@@ -3,12 +3,12 @@ package io.wgfabric.core.internal.manager;
 import static io.wgfabric.core.internal.state.TestStateMachine.submitTo;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.api.Command;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
-import io.wgfabric.api.security.SigningKeyType;
-import io.wgfabric.api.security.SigningKeyVersions;
+import io.wgfabric.api.internal.state.SigningKeyType;
+import io.wgfabric.api.internal.state.SigningKeyVersions;
+import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.replica.FabricStateReplica;

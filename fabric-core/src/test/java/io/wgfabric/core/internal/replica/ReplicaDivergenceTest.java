@@ -8,26 +8,26 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.Command;
-import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.UnavailableException;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.core.EmbeddedFabric;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
+import io.wgfabric.core.internal.log.RaftRole;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.core.internal.log.ReplicatedStateMachine;
 import io.wgfabric.core.internal.manager.ClusterKeyring;
 import io.wgfabric.core.internal.manager.NetmapPublisher;
+import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
 import io.wgfabric.core.internal.state.TestStateMachine;
 import io.wgfabric.core.internal.state.model.FabricState;
 import io.wgfabric.protocol.internal.crypto.SecretCipher;
-import io.wgfabric.protocol.internal.wire.RaftRole;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Arrays;
@@ -56,7 +56,7 @@ class ReplicaDivergenceTest {
     private static final int SETTLE_CHECKS = DivergenceDetector.GRACE_CHECKS + 4;
 
     private final Map<String, FaultyLog> logs = new ConcurrentHashMap<>();
-    private final Map<String, EmbeddedFabric> fabrics = new TreeMap<>();
+    private final Map<String, DefaultEmbeddedFabric> fabrics = new TreeMap<>();
     private final Set<String> online = ConcurrentHashMap.newKeySet();
     private volatile Set<String> recipients = VOTERS;
     private final byte[] sealingKey = new byte[32];
@@ -71,7 +71,7 @@ class ReplicaDivergenceTest {
 
     @AfterEach
     void closeFabrics() {
-        fabrics.values().forEach(EmbeddedFabric::close);
+        fabrics.values().forEach(DefaultEmbeddedFabric::close);
     }
 
     @Test
@@ -225,7 +225,7 @@ class ReplicaDivergenceTest {
         logs.put(id, log);
         online.add(id);
         List<Prefix> pools = List.of(Prefix.parse("10.0.0.0/24"));
-        fabrics.put(id, EmbeddedFabric.open(log, pools, Bytes.of(sealingKey), InstantSource.system()));
+        fabrics.put(id, DefaultEmbeddedFabric.open(log, pools, Bytes.of(sealingKey), InstantSource.system()));
     }
 
     private FaultyLog log(String id) {
@@ -275,7 +275,7 @@ class ReplicaDivergenceTest {
     private void assertNotServing(String id) {
         Revision before = replica(id).view().revision();
         recipients = Set.of(id);
-        EmbeddedFabric fabric = Objects.requireNonNull(fabrics.get(id));
+        DefaultEmbeddedFabric fabric = Objects.requireNonNull(fabrics.get(id));
         for (CompletionStage<?> request :
                 List.of(submit(id), replica(id).freshView(), fabric.configs().caPin())) {
             CompletionException thrown = assertThrows(CompletionException.class, request.toCompletableFuture()::join);

@@ -1,24 +1,25 @@
 package io.wgfabric.core.internal.simulation;
 
-import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.state.KeyRotation;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.Operator;
+import io.wgfabric.api.internal.state.OperatorId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.InterfaceSlot;
-import io.wgfabric.api.node.KeyRotation;
 import io.wgfabric.api.node.ManagerEndpoints;
-import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.api.security.AccessLevel;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.Operator;
+import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.state.InternalCommand;
 import io.wgfabric.core.internal.state.model.FabricState;
 import io.wgfabric.protocol.internal.FeatureLevels;
@@ -50,7 +51,7 @@ final class RandomStateCommandGenerator {
                 Bytes.of(new byte[] {1}),
                 new TreeMap<>(),
                 new TreeMap<>(),
-                new Operator(OperatorId.of(1), "admin", Operator.AccessLevel.ADMIN, Bytes.of(new byte[32])));
+                new Operator(OperatorId.of(1), "admin", AccessLevel.ADMIN, Bytes.of(new byte[32])));
     }
 
     GeneratedCommand next(FabricState state, SplittableRandom random) {

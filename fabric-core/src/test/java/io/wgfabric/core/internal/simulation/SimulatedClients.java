@@ -2,11 +2,11 @@ package io.wgfabric.core.internal.simulation;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.api.Command;
-import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.codec.StateCodec;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.state.InternalCommand;
 import io.wgfabric.core.internal.state.model.FabricState;
 import java.util.ArrayList;

@@ -68,7 +68,7 @@ class SimulationMutationTest {
                         "audit chain is broken"),
                 mutant(
                         "token use is not counted",
-                        API + "security/Token.java",
+                        API + "internal/state/Token.java",
                         "used + 1",
                         "used",
                         "exceeded its use limit"),
@@ -92,7 +92,7 @@ class SimulationMutationTest {
                         "is ahead of"),
                 mutant(
                         "token lifetime is ignored",
-                        API + "security/Token.java",
+                        API + "internal/state/Token.java",
                         "!now.isBefore(expires)",
                         "!now.isBefore(notBefore.plusSeconds(2))",
                         "token expired early"),

@@ -7,22 +7,23 @@ import static io.wgfabric.core.internal.state.TestStateMachine.reasonOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.Command;
-import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.Event;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.state.Operator;
+import io.wgfabric.api.internal.state.OperatorId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.AddressStatus;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.security.AccessLevel;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.Operator;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.replica.ReplicatedStateView;
 import java.time.Duration;
 import java.util.List;
@@ -147,8 +148,8 @@ class AddressAllocationHandlerTest {
     }
 
     @ParameterizedTest
-    @EnumSource(Operator.AccessLevel.class)
-    void poolsRequireAdminAndReservationsRequireOperator(Operator.AccessLevel access) {
+    @EnumSource(AccessLevel.class)
+    void poolsRequireAdminAndReservationsRequireOperator(AccessLevel access) {
         machine.state = ClusterStateFixtures.with(
                 machine.state, new Operator(OperatorId.of(9), "other", access, Bytes.of(new byte[32])));
         Actor actor = new Actor(Actor.Kind.OPERATOR, OperatorId.of(9).text(), "");
@@ -161,9 +162,9 @@ class AddressAllocationHandlerTest {
         boolean released = machine.apply(actor, new Command.ReleaseAddress(Address.parse("10.0.0.9")))
                 instanceof CommandOutcome.Accepted;
 
-        assertEquals(access == Operator.AccessLevel.ADMIN, added);
-        assertEquals(access != Operator.AccessLevel.VIEWER, reserved);
-        assertEquals(access != Operator.AccessLevel.VIEWER, released);
+        assertEquals(access == AccessLevel.ADMIN, added);
+        assertEquals(access != AccessLevel.VIEWER, reserved);
+        assertEquals(access != AccessLevel.VIEWER, released);
     }
 
     @Test

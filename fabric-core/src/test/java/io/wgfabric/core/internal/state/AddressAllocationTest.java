@@ -5,13 +5,13 @@ import static io.wgfabric.core.internal.state.TestStateMachine.reasonOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.net.Address;
+import io.wgfabric.core.internal.command.Command;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;

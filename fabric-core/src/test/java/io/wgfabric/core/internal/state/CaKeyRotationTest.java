@@ -5,13 +5,13 @@ import static io.wgfabric.core.internal.state.TestStateMachine.reasonOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
-import io.wgfabric.api.Cluster;
-import io.wgfabric.api.Command.RetireSigningKey;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
-import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.SigningKeyType;
+import io.wgfabric.core.internal.command.Command.RetireSigningKey;
 import io.wgfabric.core.internal.state.InternalCommand.RotateSigningKey;
 import io.wgfabric.core.internal.state.InternalCommand.UseSigningKey;
 import java.util.Objects;

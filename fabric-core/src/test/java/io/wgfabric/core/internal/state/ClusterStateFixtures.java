@@ -1,9 +1,9 @@
 package io.wgfabric.core.internal.state;
 
-import io.wgfabric.api.Cluster;
 import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.Operator;
 import io.wgfabric.core.internal.state.model.AuditLogHashChain;
 import io.wgfabric.core.internal.state.model.FabricState;
 import io.wgfabric.core.internal.state.model.IdempotencyTable;

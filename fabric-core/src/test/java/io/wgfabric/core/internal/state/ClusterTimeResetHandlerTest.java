@@ -8,24 +8,25 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.Command;
-import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.Event;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.Operator;
+import io.wgfabric.api.internal.state.OperatorId;
+import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.node.Node;
+import io.wgfabric.api.security.AccessLevel;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.Operator;
-import io.wgfabric.api.security.Token;
 import io.wgfabric.core.internal.codec.StateCodec;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.state.model.CommandEnvelope;
 import io.wgfabric.core.internal.state.model.IdempotencyTable;
 import java.time.Duration;
@@ -131,7 +132,7 @@ class ClusterTimeResetHandlerTest {
     @Test
     void setTimeRequiresAdminAndKnownClusterTime() {
         machine.commit(new Command.CreateOperator(
-                new Operator(OperatorId.of(2), "op", Operator.AccessLevel.OPERATOR, Bytes.of(new byte[32]))));
+                new Operator(OperatorId.of(2), "op", AccessLevel.OPERATOR, Bytes.of(new byte[32]))));
         Actor operator = new Actor(Actor.Kind.OPERATOR, OperatorId.of(2).text(), "");
         Actor admin = new Actor(Actor.Kind.OPERATOR, OperatorId.of(1).text(), "");
 

@@ -3,13 +3,13 @@ package io.wgfabric.core.internal.state;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.DnsName;
 import io.wgfabric.api.net.DnsRecord;
+import io.wgfabric.core.internal.command.Command;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;

@@ -11,42 +11,43 @@ import static io.wgfabric.core.internal.codec.GoldenFileFixtures.TOKEN;
 import static io.wgfabric.core.internal.codec.GoldenFileFixtures.key;
 
 import io.wgfabric.api.AuditEntry;
-import io.wgfabric.api.Cluster;
-import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection;
-import io.wgfabric.api.Event;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
-import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.Message;
-import io.wgfabric.api.common.MessageCode;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.DeviceTunnelOptions;
+import io.wgfabric.api.internal.state.KeyRotation;
+import io.wgfabric.api.internal.state.MeshSettings;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.NodeRoutingConfig;
+import io.wgfabric.api.internal.state.PolicyVersion;
+import io.wgfabric.api.internal.state.PresharedKeyState;
+import io.wgfabric.api.internal.state.RemovedNode;
+import io.wgfabric.api.internal.state.SealingKeyState;
+import io.wgfabric.api.internal.state.SigningKeyType;
+import io.wgfabric.api.internal.state.SigningKeyVersions;
+import io.wgfabric.api.internal.state.Token;
+import io.wgfabric.api.internal.state.Topology;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.DeviceTunnelOptions;
 import io.wgfabric.api.node.InterfaceSlot;
-import io.wgfabric.api.node.KeyRotation;
-import io.wgfabric.api.node.MeshSettings;
-import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodePublicKeys;
-import io.wgfabric.api.node.NodeRoutingConfig;
-import io.wgfabric.api.node.RemovedNode;
-import io.wgfabric.api.node.Topology;
+import io.wgfabric.api.node.NodeState;
 import io.wgfabric.api.policy.AccessPolicy;
-import io.wgfabric.api.policy.PolicyVersion;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.PresharedKeyState;
-import io.wgfabric.api.security.SealingKeyState;
-import io.wgfabric.api.security.SigningKeyType;
-import io.wgfabric.api.security.SigningKeyVersions;
-import io.wgfabric.api.security.Token;
 import io.wgfabric.core.internal.codec.GoldenFileFixtures;
+import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.state.model.AddressAllocator;
 import io.wgfabric.core.internal.state.model.AuditLogHashChain;
 import io.wgfabric.core.internal.state.model.FabricState;
@@ -112,7 +113,7 @@ public final class GoldenSnapshotFixtures {
                 manager.tags(),
                 new Node.Enrollment(
                         manager.role(), manager.addresses(), manager.token(), TIME, true, Duration.ofMinutes(20)),
-                new Node.Status(Node.State.QUARANTINED, TIME, Message.text("lost"), LATER, operator),
+                new Node.Status(NodeState.QUARANTINED, TIME, Message.text("lost"), LATER, operator),
                 new Node.KeyState(manager.keys(), null, null),
                 new Node.Connectivity(manager.endpoints(), manager.services(), null));
         Duration grace = Duration.ofMinutes(20);
@@ -122,7 +123,7 @@ public final class GoldenSnapshotFixtures {
                 new NodeName("gone"),
                 new TreeSet<>(),
                 new Node.Enrollment(NodeRole.PEER, List.of(), TOKEN, TIME, false, null),
-                new Node.Status(Node.State.PENDING, TIME, Message.text("waits for approval"), null, operator),
+                new Node.Status(NodeState.PENDING, TIME, Message.text("waits for approval"), null, operator),
                 new Node.KeyState(new NodePublicKeys(key(6), key(7)), null, null),
                 new Node.Connectivity(new NodeEndpoints(List.of(), 51820, 51821), null, null));
         return ClusterStateFixtures.modify(base, draft -> {
@@ -236,7 +237,7 @@ public final class GoldenSnapshotFixtures {
                 new NodeName("shop-7"),
                 new TreeSet<>(),
                 new Node.Enrollment(NodeRole.DEVICE, List.of(), null, TIME, false, null, Duration.ofDays(90)),
-                new Node.Status(Node.State.ACTIVE, TIME, Message.text("joined"), null, Actor.system("test")),
+                new Node.Status(NodeState.ACTIVE, TIME, Message.text("joined"), null, Actor.system("test")),
                 new Node.KeyState(new NodePublicKeys(key(9), key(9)), null, null),
                 new Node.Connectivity(
                         NodeEndpoints.NONE, null, new NodeRoutingConfig(null, site, site, site, NODE, null, tunnel)));
@@ -254,7 +255,7 @@ public final class GoldenSnapshotFixtures {
                 new NodeName("m1"),
                 new TreeSet<>(List.of("core")),
                 new Node.Enrollment(NodeRole.MGMT, managerAddresses, TOKEN, TIME, false, null),
-                new Node.Status(Node.State.ACTIVE, LATER, Message.text("joined"), null, Actor.system("test")),
+                new Node.Status(NodeState.ACTIVE, LATER, Message.text("joined"), null, Actor.system("test")),
                 new Node.KeyState(KEYS, null, new KeyRotation(KeyRotation.Phase.REKEY_SPARE, TIME, new Revision(40))),
                 new Node.Connectivity(ENDPOINTS, SERVICES, null));
         Node peer = new Node(
@@ -262,7 +263,7 @@ public final class GoldenSnapshotFixtures {
                 new NodeName("p1"),
                 new TreeSet<>(),
                 new Node.Enrollment(NodeRole.PEER, List.of(Address.parse("10.80.0.2")), null, TIME, true, null),
-                new Node.Status(Node.State.QUARANTINED, LATER, Message.text("lost"), null, Actor.system("test")),
+                new Node.Status(NodeState.QUARANTINED, LATER, Message.text("lost"), null, Actor.system("test")),
                 new Node.KeyState(new NodePublicKeys(key(4), key(5)), null, null),
                 new Node.Connectivity(new NodeEndpoints(List.of(), 51820, 51821), null, null));
 

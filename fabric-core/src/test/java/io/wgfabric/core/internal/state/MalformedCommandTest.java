@@ -7,28 +7,29 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.Command;
-import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.state.KeyRotation;
+import io.wgfabric.api.internal.state.MeshSettings;
+import io.wgfabric.api.internal.state.Operator;
+import io.wgfabric.api.internal.state.OperatorId;
+import io.wgfabric.api.internal.state.SigningKeyType;
+import io.wgfabric.api.internal.state.Topology;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.InterfaceSlot;
-import io.wgfabric.api.node.KeyRotation;
-import io.wgfabric.api.node.MeshSettings;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.Topology;
+import io.wgfabric.api.security.AccessLevel;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.Operator;
-import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.core.internal.codec.CodecException;
 import io.wgfabric.core.internal.codec.StateCodec;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.state.model.CommandEnvelope;
-import io.wgfabric.protocol.internal.codec.CodecException;
 import io.wgfabric.protocol.internal.codec.Json;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -56,7 +57,7 @@ class MalformedCommandTest {
                         Bytes.of(new byte[1]),
                         new TreeMap<>(),
                         new TreeMap<>(),
-                        new Operator(OperatorId.of(1), "admin", Operator.AccessLevel.ADMIN, Bytes.of(new byte[32]))),
+                        new Operator(OperatorId.of(1), "admin", AccessLevel.ADMIN, Bytes.of(new byte[32]))),
                 new TestStateMachine().createToken(5, NodeRole.PEER, 1),
                 new Command.RevokeToken(TokenId.of(1), true),
                 TestStateMachine.joinNode(TokenId.of(1), 9, NodeRole.PEER),
@@ -75,7 +76,7 @@ class MalformedCommandTest {
                         new TreeMap<>(Map.of("token-key", Bytes.of(new byte[9]))),
                         new TreeMap<>(Map.of(NodeId.of(1), Bytes.of(new byte[9])))),
                 new Command.CreateOperator(
-                        new Operator(OperatorId.of(2), "second", Operator.AccessLevel.VIEWER, Bytes.of(new byte[32]))),
+                        new Operator(OperatorId.of(2), "second", AccessLevel.VIEWER, Bytes.of(new byte[32]))),
                 new Command.RevokeOperator(OperatorId.of(1)),
                 new Command.ApproveNode(NodeId.of(1)),
                 new InternalCommand.EndQuarantine(NodeId.of(1), TestStateMachine.START),

@@ -6,24 +6,24 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.DnsRecord;
-import io.wgfabric.api.net.DnsSettings;
+import io.wgfabric.api.net.DnsUpstream;
 import io.wgfabric.api.net.Endpoint;
-import io.wgfabric.api.node.AgentlessDeviceSpec;
 import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
+import io.wgfabric.core.internal.command.AgentlessDeviceSpec;
+import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.state.model.FabricState;
 import java.time.Duration;
 import java.util.List;
@@ -137,8 +137,7 @@ class NameGuardTest {
                         new Command.ReserveAddress(ADDRESS, name),
                         addRecord(name, "192.0.2.9"),
                         new Command.ChangeDns("vpn." + text, List.of(), List.of()),
-                        new Command.SetUpstream(
-                                new DnsSettings.Upstream(text, List.of(Endpoint.parse("192.0.2.9:53")))))
+                        new Command.SetUpstream(new DnsUpstream(text, List.of(Endpoint.parse("192.0.2.9:53")))))
                 .forEach(command -> assertRejected(Reason.INVALID, command));
         machine.commit(join(guests, 2, new NodeName(text + "-1")));
     }

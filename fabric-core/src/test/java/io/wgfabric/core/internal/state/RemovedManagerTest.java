@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.Command;
-import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.core.internal.codec.StateCodec;
+import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.state.model.FabricState;
 import org.junit.jupiter.api.Test;
 

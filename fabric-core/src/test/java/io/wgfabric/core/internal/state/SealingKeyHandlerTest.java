@@ -4,18 +4,19 @@ import static io.wgfabric.core.internal.state.TestStateMachine.ADMIN;
 import static io.wgfabric.core.internal.state.TestStateMachine.reasonOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.Event;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.state.Operator;
+import io.wgfabric.api.internal.state.OperatorId;
+import io.wgfabric.api.internal.state.SealingKeyState;
 import io.wgfabric.api.node.ManagerEndpoints;
+import io.wgfabric.api.security.AccessLevel;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.Operator;
-import io.wgfabric.api.security.SealingKeyState;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.Event;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -120,8 +121,7 @@ class SealingKeyHandlerTest {
 
     @Test
     void onlyAdminCanRotateSealingKey() {
-        Operator second =
-                new Operator(OperatorId.of(2), "second", Operator.AccessLevel.OPERATOR, Bytes.of(new byte[32]));
+        Operator second = new Operator(OperatorId.of(2), "second", AccessLevel.OPERATOR, Bytes.of(new byte[32]));
         machine.state = ClusterStateFixtures.with(machine.state, second);
         Actor operator = new Actor(Actor.Kind.OPERATOR, second.id().text(), "");
         Actor manager = new Actor(Actor.Kind.MANAGER, NodeId.of(1).text(), "");

@@ -37,6 +37,7 @@ class StateMachinePurityTest {
                         "java.util.concurrent..",
                         "java.util.logging..",
                         "io.wgfabric.core",
+                        "..internal.service..",
                         "..internal.codec..",
                         "..internal.crypto..",
                         "..internal.log..")

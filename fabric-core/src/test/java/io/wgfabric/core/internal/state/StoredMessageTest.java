@@ -7,13 +7,13 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.AuditEntry;
-import io.wgfabric.api.Command;
 import io.wgfabric.api.common.Message;
-import io.wgfabric.api.common.MessageCode;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.core.internal.codec.StateCodec;
+import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.state.model.AuditLogHashChain;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.codec.JsonRecordCodec;

@@ -3,23 +3,24 @@ package io.wgfabric.core.internal.state;
 import static io.wgfabric.core.internal.state.TestStateMachine.ADMIN;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.api.Command;
-import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.common.OperatorId;
+import io.wgfabric.api.internal.state.Operator;
+import io.wgfabric.api.internal.state.OperatorId;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.DnsSettings;
+import io.wgfabric.api.net.DnsUpstream;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.AgentlessDeviceSpec;
 import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.security.AccessLevel;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.Operator;
+import io.wgfabric.core.internal.command.AgentlessDeviceSpec;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.state.model.FabricState;
 import java.util.List;
 import java.util.TreeSet;
@@ -44,9 +45,9 @@ class SubnetRouteCheckerTest {
         machine.join(machine.token(2, NodeRole.PEER, 1), 2).orThrow();
         setAddresses(1, "172.16.0.1", "fd11::1");
         machine.commit(new Command.CreateOperator(
-                new Operator(OperatorId.of(2), "alice", Operator.AccessLevel.OPERATOR, Bytes.sha256(new byte[1]))));
-        machine.commit(new Command.SetUpstream(
-                new DnsSettings.Upstream("corp.example", List.of(Endpoint.parse("10.53.0.1:53")))));
+                new Operator(OperatorId.of(2), "alice", AccessLevel.OPERATOR, Bytes.sha256(new byte[1]))));
+        machine.commit(
+                new Command.SetUpstream(new DnsUpstream("corp.example", List.of(Endpoint.parse("10.53.0.1:53")))));
         machine.commit(importDevices(device(3, List.of())));
     }
 

@@ -5,7 +5,6 @@ import static io.wgfabric.core.internal.state.TestStateMachine.messageOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.Command;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
@@ -14,6 +13,7 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
+import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.state.model.FabricState;
 import java.time.Duration;
 import java.util.ArrayList;

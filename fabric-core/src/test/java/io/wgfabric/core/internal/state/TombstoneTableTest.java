@@ -3,14 +3,14 @@ package io.wgfabric.core.internal.state;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.Command;
-import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
-import io.wgfabric.api.node.RemovedNode;
+import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.state.RemovedNode;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.codec.StateCodec;
+import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.replica.ReplicatedStateView;
 import java.util.List;
 import org.junit.jupiter.api.Test;

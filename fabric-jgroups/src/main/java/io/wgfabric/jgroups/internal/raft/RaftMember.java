@@ -2,6 +2,7 @@ package io.wgfabric.jgroups.internal.raft;
 
 import io.wgfabric.core.internal.log.RaftLogMetricsListener;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
+import io.wgfabric.core.internal.log.RaftRole;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.core.internal.log.ReplicatedStateMachine;
 import io.wgfabric.jgroups.internal.membership.Generation;
@@ -9,7 +10,6 @@ import io.wgfabric.jgroups.internal.membership.MemberId;
 import io.wgfabric.jgroups.internal.raft.PendingRequests.Request;
 import io.wgfabric.jgroups.internal.storage.DurableLog;
 import io.wgfabric.jgroups.internal.transport.MemberTransport;
-import io.wgfabric.protocol.internal.wire.RaftRole;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;

@@ -1,7 +1,7 @@
 package io.wgfabric.manager.internal.oidc;
 
 import com.nimbusds.oauth2.sdk.http.HTTPRequest;
-import io.wgfabric.api.security.IdentityProvider;
+import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.protocol.internal.client.ProxySettings;
 import io.wgfabric.protocol.internal.codec.Json;
 import java.io.ByteArrayOutputStream;

@@ -1,12 +1,12 @@
 package io.wgfabric.manager.internal.oidc;
 
+import io.wgfabric.manager.internal.rest.messages.SignInMessages.DeviceSignIn;
+import io.wgfabric.manager.internal.rest.messages.SignInMessages.UserTokenRequest;
+import io.wgfabric.manager.internal.rest.messages.SignInMessages.UserTokenResponse;
 import io.wgfabric.manager.internal.storage.OperatorCredentialFile;
 import io.wgfabric.manager.internal.storage.OperatorCredentialFile.OidcSession;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
-import io.wgfabric.protocol.internal.wire.SignInMessages.DeviceSignIn;
-import io.wgfabric.protocol.internal.wire.SignInMessages.UserTokenRequest;
-import io.wgfabric.protocol.internal.wire.SignInMessages.UserTokenResponse;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package io.wgfabric.manager.internal.rest;
 
-import io.wgfabric.api.node.Node;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.core.internal.manager.CertificateIssuer;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;

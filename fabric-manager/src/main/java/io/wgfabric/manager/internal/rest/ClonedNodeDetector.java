@@ -1,8 +1,8 @@
 package io.wgfabric.manager.internal.rest;
 
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.manager.client.model.NodeInfo;
 import io.wgfabric.protocol.internal.Timing;
-import io.wgfabric.protocol.internal.wire.NodeInfo;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.Map;

@@ -2,19 +2,20 @@ package io.wgfabric.manager.internal.rest;
 
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.validated;
 
-import io.wgfabric.api.Cluster;
-import io.wgfabric.api.Command;
-import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.DnsSettings;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.DnsName;
 import io.wgfabric.api.net.DnsRecord;
-import io.wgfabric.api.net.DnsSettings;
-import io.wgfabric.api.node.Node;
+import io.wgfabric.api.net.DnsUpstream;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.manager.client.model.DnsNameInfo;
+import io.wgfabric.manager.client.model.DnsResponse;
+import io.wgfabric.manager.internal.rest.messages.ApiRequests.AddDnsRecordRequest;
+import io.wgfabric.manager.internal.rest.messages.ApiRequests.SetDomainRequest;
 import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
-import io.wgfabric.protocol.internal.wire.ApiRequests.AddDnsRecordRequest;
-import io.wgfabric.protocol.internal.wire.ApiRequests.SetDomainRequest;
-import io.wgfabric.protocol.internal.wire.ApiResponses.DnsNameInfo;
-import io.wgfabric.protocol.internal.wire.ApiResponses.DnsResponse;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -68,7 +69,7 @@ final class DnsResource {
     }
 
     void setUpstream(RestExchange exchange) {
-        submit(exchange, new Command.SetUpstream(exchange.parseBody(DnsSettings.Upstream.class)));
+        submit(exchange, new Command.SetUpstream(exchange.parseBody(DnsUpstream.class)));
     }
 
     private void submit(RestExchange exchange, Command command) {

@@ -2,23 +2,25 @@ package io.wgfabric.manager.internal.rest;
 
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.invalid;
 
-import io.wgfabric.api.Command;
-import io.wgfabric.api.CommandOutcome;
-import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.AddressStatus;
 import io.wgfabric.api.net.PoolUsage;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.manager.client.model.AddressAllocationInfo;
+import io.wgfabric.manager.internal.rest.messages.ApiRequests.AddPoolRequest;
+import io.wgfabric.manager.internal.rest.messages.ApiRequests.ReserveAddressRequest;
+import io.wgfabric.manager.internal.rest.messages.Page;
 import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
-import io.wgfabric.protocol.internal.wire.AddressAllocationInfo;
-import io.wgfabric.protocol.internal.wire.ApiRequests.AddPoolRequest;
-import io.wgfabric.protocol.internal.wire.ApiRequests.ReserveAddressRequest;
-import io.wgfabric.protocol.internal.wire.Page;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -54,10 +56,8 @@ final class IpAddressResource {
             AsyncRestResponder.ReadResult read, @Nullable Address after, int limit) {
         FabricStateView view = read.view();
         List<AddressStatus> uses = view.addresses(after, limit + 1);
-        List<AddressAllocationInfo> rows = uses.stream()
-                .limit(limit)
-                .map(use -> AddressAllocationInfo.of(use, view))
-                .toList();
+        List<AddressAllocationInfo> rows =
+                uses.stream().limit(limit).map(use -> row(use, view)).toList();
         String next = uses.size() > limit ? uses.get(limit - 1).address().toString() : null;
         return new Page<>(rows, next, view.revision(), read.staleFlag());
     }
@@ -100,9 +100,7 @@ final class IpAddressResource {
     }
 
     private static AddressAllocationInfo row(FabricStateView view, Address address) {
-        return view.address(address)
-                .map(use -> AddressAllocationInfo.of(use, view))
-                .orElseThrow(IpAddressResource::poolRemoved);
+        return view.address(address).map(use -> row(use, view)).orElseThrow(IpAddressResource::poolRemoved);
     }
 
     private static ProblemDetailsException poolRemoved() {
@@ -115,5 +113,19 @@ final class IpAddressResource {
         } catch (IllegalArgumentException e) {
             throw invalid(errorMessage);
         }
+    }
+
+    private static AddressAllocationInfo row(AddressStatus usage, FabricStateView view) {
+        return new AddressAllocationInfo(
+                usage.address(),
+                usage.state().text(),
+                usage.node(),
+                Optional.ofNullable(usage.node())
+                        .flatMap(view::node)
+                        .map(Node::name)
+                        .orElse(null),
+                usage.reservedFor(),
+                usage.token(),
+                usage.usableFrom());
     }
 }

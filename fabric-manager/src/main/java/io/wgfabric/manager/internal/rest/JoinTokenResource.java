@@ -2,25 +2,33 @@ package io.wgfabric.manager.internal.rest;
 
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.invalid;
 
-import io.wgfabric.api.Command.RevokeToken;
-import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.CreateTokenRequest;
-import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.TokenInfo;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.Token;
 import io.wgfabric.core.TokenIssuer;
+import io.wgfabric.core.internal.command.Command.RevokeToken;
+import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.manager.client.model.CreateTokenResponse;
+import io.wgfabric.manager.client.model.JoinedNode;
+import io.wgfabric.manager.client.model.TokenDetails;
 import io.wgfabric.manager.internal.devices.QrImage;
 import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
-import io.wgfabric.protocol.internal.wire.TokenInfo;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** REST endpoints for join tokens. */
 final class JoinTokenResource {
@@ -48,13 +56,17 @@ final class JoinTokenResource {
     }
 
     /** Builds the response for a new token. A device cannot run the CLI, so its user gets a link to the web UI. */
-    private TokenInfo.CreateTokenResponse createdResponse(TokenIssuer.IssuedToken issued) {
+    private CreateTokenResponse createdResponse(TokenIssuer.IssuedToken issued) {
         if (issued.token().role() != NodeRole.DEVICE) {
-            return TokenInfo.CreateTokenResponse.of(row(issued.token()), issued.text());
+            return new CreateTokenResponse(
+                    row(issued.token()),
+                    issued.text(),
+                    TokenInfo.joinCommand(issued.token().role(), issued.text()),
+                    null);
         }
         String link = "https://" + context.apiAddress() + WebUiAssets.PATH + "#join=" + issued.text();
         String qrCode = QrImage.of(link).map(QrImage::svg).orElse(null);
-        return new TokenInfo.CreateTokenResponse(row(issued.token()), issued.text(), link, qrCode);
+        return new CreateTokenResponse(row(issued.token()), issued.text(), link, qrCode);
     }
 
     void list(RestExchange exchange) {
@@ -66,8 +78,7 @@ final class JoinTokenResource {
 
     void show(RestExchange exchange) {
         TokenId id = parseId(exchange);
-        support.respondToRead(
-                exchange, read -> row(find(read.view(), id)).withJoinedNodes(read.view(), read.staleFlag()));
+        support.respondToRead(exchange, read -> details(row(find(read.view(), id)), read.view(), read.staleFlag()));
     }
 
     void revoke(RestExchange exchange) {
@@ -85,7 +96,7 @@ final class JoinTokenResource {
     }
 
     private TokenInfo row(Token token) {
-        return TokenInfo.of(token, context.fabric().time());
+        return token.toInfo(context.fabric().time());
     }
 
     private static Token find(FabricStateView view, TokenId id) {
@@ -103,5 +114,22 @@ final class JoinTokenResource {
     private static ProblemDetailsException notFound(String id) {
         return new ProblemDetailsException(
                 404, CommandRejection.Reason.TOKEN_UNKNOWN, "token " + id + " not found; see 'fabric token list'");
+    }
+
+    /** Returns this token's details, including the nodes that joined with it. They are in join order. */
+    private static TokenDetails details(TokenInfo token, FabricStateView view, @Nullable Boolean stale) {
+        Stream<JoinedNode> current =
+                token.nodes().stream().flatMap(node -> view.node(node).stream()).map(node -> joinedNode(node, null));
+        Stream<JoinedNode> removed = view.removedNodes().stream()
+                .filter(tombstone -> token.id().equals(tombstone.node().token()))
+                .map(tombstone -> joinedNode(tombstone.node(), tombstone.removed()));
+        List<JoinedNode> joinedNodes = Stream.concat(current, removed)
+                .sorted(Comparator.comparing(JoinedNode::joined).thenComparing(JoinedNode::id))
+                .toList();
+        return new TokenDetails(token, joinedNodes, stale);
+    }
+
+    private static JoinedNode joinedNode(Node node, @Nullable Instant removed) {
+        return new JoinedNode(node.id(), node.name(), node.joined(), removed);
     }
 }

@@ -2,19 +2,19 @@ package io.wgfabric.manager.internal.rest;
 
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.validated;
 
-import io.wgfabric.api.Cluster;
-import io.wgfabric.api.Command;
-import io.wgfabric.api.FabricStateView;
-import io.wgfabric.api.node.MeshSettings;
-import io.wgfabric.api.node.Node;
-import io.wgfabric.api.node.Topology;
-import io.wgfabric.api.security.PresharedKeyState;
+import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.MeshSettings;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.PresharedKeyState;
+import io.wgfabric.api.internal.state.Topology;
+import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
+import io.wgfabric.manager.internal.rest.messages.ApiRequests.MeshSettingsRequest;
+import io.wgfabric.manager.internal.rest.messages.ApiRequests.SetPresharedKeysRequest;
+import io.wgfabric.manager.internal.rest.messages.ApiResponses.MeshResponse;
 import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
-import io.wgfabric.protocol.internal.wire.ApiRequests.MeshSettingsRequest;
-import io.wgfabric.protocol.internal.wire.ApiRequests.SetPresharedKeysRequest;
-import io.wgfabric.protocol.internal.wire.ApiResponses.MeshResponse;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 

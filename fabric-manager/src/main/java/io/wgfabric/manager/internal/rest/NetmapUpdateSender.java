@@ -1,15 +1,15 @@
 package io.wgfabric.manager.internal.rest;
 
-import io.wgfabric.api.Fabric;
-import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
-import io.wgfabric.api.node.Node;
-import io.wgfabric.api.node.RemovedNode;
-import io.wgfabric.api.security.SigningKeyType;
-import io.wgfabric.api.security.SigningKeyVersions;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.RemovedNode;
+import io.wgfabric.api.internal.state.SigningKeyType;
+import io.wgfabric.api.internal.state.SigningKeyVersions;
+import io.wgfabric.core.internal.command.Fabric;
 import io.wgfabric.manager.internal.rest.routing.AccessRequirement;
 import io.wgfabric.manager.internal.rest.watch.FairConnectionLimiter;
 import io.wgfabric.manager.internal.rest.watch.IdleNodeUpdateScheduler;

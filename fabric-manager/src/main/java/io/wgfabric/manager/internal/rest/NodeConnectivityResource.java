@@ -1,19 +1,19 @@
 package io.wgfabric.manager.internal.rest;
 
-import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.node.Node;
-import io.wgfabric.api.node.TunnelStatus;
+import io.wgfabric.api.internal.TunnelStatus;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
+import io.wgfabric.manager.client.model.PairInfo;
+import io.wgfabric.manager.client.model.ProbeResponse;
+import io.wgfabric.manager.internal.rest.messages.ApiResponses.NodeTunnelReports;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import io.wgfabric.protocol.internal.ratelimit.RateLimiter;
-import io.wgfabric.protocol.internal.wire.ApiResponses.NodeTunnelReports;
-import io.wgfabric.protocol.internal.wire.ApiResponses.PairInfo;
 import io.wgfabric.protocol.internal.wire.ProbeMessages.ProbeRequest;
-import io.wgfabric.protocol.internal.wire.ProbeMessages.ProbeResponse;
 import io.wgfabric.protocol.internal.wire.ProbeMessages.ProbeResult;
 import java.util.List;
 import java.util.function.Function;

@@ -4,16 +4,24 @@ import static io.wgfabric.protocol.internal.Timing.OFFLINE_AFTER;
 import static io.wgfabric.protocol.internal.Timing.SUSPECT_AFTER;
 
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.node.Node;
-import io.wgfabric.api.node.RemovedNode;
+import io.wgfabric.api.internal.state.KeyRotation;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.RemovedNode;
+import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.presence.NodePresenceTracker.LastHeartbeat;
-import io.wgfabric.protocol.internal.wire.NodeInfo;
-import io.wgfabric.protocol.internal.wire.NodeInfo.NodeStatus;
-import io.wgfabric.protocol.internal.wire.NodeInfo.Status;
+import io.wgfabric.manager.client.model.NodeInfo;
+import io.wgfabric.manager.client.model.NodeInfo.DeviceState;
+import io.wgfabric.manager.client.model.NodeInfo.HeartbeatInfo;
+import io.wgfabric.manager.client.model.NodeInfo.JoinInfo;
+import io.wgfabric.manager.client.model.NodeInfo.NodeStatus;
+import io.wgfabric.manager.client.model.NodeInfo.RoutingInfo;
+import io.wgfabric.manager.client.model.NodeInfo.Status;
+import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -28,11 +36,11 @@ final class NodeInfoMapper {
         }
         Optional<LastHeartbeat> last = context.presence().last(node.id());
         String drift = context.drift().describe(node.id());
-        return NodeInfo.of(
+        return of(
                 node,
                 describeStatus(node, context, last),
                 last.map(beat -> beat.at().truncatedTo(ChronoUnit.MILLIS)).orElse(null),
-                last.map(beat -> NodeInfo.HeartbeatInfo.of(beat.heartbeat(), drift, beat.from()))
+                last.map(beat -> heartbeatInfo(beat.heartbeat(), drift, beat.from()))
                         .orElse(null),
                 null,
                 stale);
@@ -41,7 +49,7 @@ final class NodeInfoMapper {
     static NodeInfo of(RemovedNode removed) {
         NodeStatus status =
                 new NodeStatus(Status.REMOVED.text(), removed.removed(), removed.cause(), describeActor(removed.by()));
-        return NodeInfo.of(removed.node(), status, null, null, null, null);
+        return of(removed.node(), status, null, null, null, null);
     }
 
     private static NodeInfo ofDevice(Node node, RestApiDependencies context, @Nullable Boolean stale) {
@@ -59,16 +67,16 @@ final class NodeInfoMapper {
                 handshake == null ? node.status().since() : handshake,
                 live ? "active session with a gateway" : "no session with a gateway",
                 null);
-        NodeInfo.DeviceState state = session.map(NodePresenceTracker.DeviceSession::report)
-                .map(report -> new NodeInfo.DeviceState(
+        DeviceState state = session.map(NodePresenceTracker.DeviceSession::report)
+                .map(report -> new DeviceState(
                         gateway,
                         node.expires(),
                         report.endpoint(),
                         /* receivedBytes= */ report.sentBytes(),
                         /* sentBytes= */ report.receivedBytes()))
-                .orElse(new NodeInfo.DeviceState(gateway, node.expires(), null, 0, 0));
+                .orElse(new DeviceState(gateway, node.expires(), null, 0, 0));
         NodeStatus effective = node.isActive() ? status : describeStatus(node, context, Optional.empty());
-        return NodeInfo.of(node, effective, handshake, null, state, stale);
+        return of(node, effective, handshake, null, state, stale);
     }
 
     private static NodeStatus describeStatus(
@@ -122,5 +130,58 @@ final class NodeInfoMapper {
             case PENDING -> Status.PENDING.text();
             case QUARANTINED -> Status.QUARANTINED.text();
         };
+    }
+
+    private static NodeInfo of(
+            Node node,
+            NodeStatus status,
+            @Nullable Instant lastSeen,
+            @Nullable HeartbeatInfo heartbeat,
+            @Nullable DeviceState device,
+            @Nullable Boolean stale) {
+        KeyRotation keyRotation = node.rotation();
+        Long grace = node.ephemeral() ? node.gracePeriod().toSeconds() : null;
+        List<Prefix> advertised = node.routing().offered();
+        List<Prefix> approved = node.routing().approved();
+        return new NodeInfo(
+                node.id(),
+                node.name(),
+                node.role().text(),
+                status,
+                node.addresses(),
+                lastSeen,
+                keyRotation == null ? null : keyRotation.phase().text(),
+                heartbeat,
+                node.endpoints(),
+                node.services(),
+                node.keys(),
+                new JoinInfo(
+                        node.tags(),
+                        node.ephemeral(),
+                        grace,
+                        node.token(),
+                        node.joined(),
+                        node.isSelfNamed() ? true : null),
+                new RoutingInfo(
+                        node.isHub(),
+                        advertised.isEmpty() ? null : advertised,
+                        approved.isEmpty() ? null : approved,
+                        node.routing().standby()),
+                node.keysValidSince(),
+                device,
+                stale);
+    }
+
+    private static HeartbeatInfo heartbeatInfo(Heartbeat heartbeat, @Nullable String drift, @Nullable String from) {
+        return new HeartbeatInfo(
+                heartbeat.applied(),
+                drift,
+                heartbeat.refused(),
+                heartbeat.version(),
+                heartbeat.backend(),
+                heartbeat.open(),
+                heartbeat.peers(),
+                from,
+                heartbeat.traffic());
     }
 }

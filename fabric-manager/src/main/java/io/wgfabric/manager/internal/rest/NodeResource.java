@@ -4,25 +4,32 @@ import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.rateLimited;
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.unavailable;
 
-import io.wgfabric.api.Command;
-import io.wgfabric.api.CommandOutcome;
+import io.wgfabric.api.ApiProblemType;
 import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.CommandRejection;
-import io.wgfabric.api.FabricStateView;
-import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.RemovedNode;
+import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.net.Endpoint;
-import io.wgfabric.api.node.Node;
-import io.wgfabric.api.node.RemovedNode;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.Token;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.core.internal.manager.RouteFailoverPlanner;
 import io.wgfabric.core.internal.presence.StaticPeerList;
 import io.wgfabric.core.internal.state.InternalCommand;
+import io.wgfabric.manager.client.model.NodeInfo;
+import io.wgfabric.manager.internal.rest.messages.ApiRequests;
+import io.wgfabric.manager.internal.rest.messages.ApiRequests.QuarantineRequest;
+import io.wgfabric.manager.internal.rest.messages.ApiRequests.RenameNodeRequest;
+import io.wgfabric.manager.internal.rest.messages.ApiRequests.SetHubRequest;
+import io.wgfabric.manager.internal.rest.messages.ApiRequests.SetTagsRequest;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
@@ -31,19 +38,13 @@ import io.wgfabric.manager.internal.rest.watch.NetmapStreamKeepalive;
 import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
 import io.wgfabric.protocol.internal.ratelimit.RateLimiter;
-import io.wgfabric.protocol.internal.wire.ApiProblemType;
-import io.wgfabric.protocol.internal.wire.ApiRequests;
-import io.wgfabric.protocol.internal.wire.ApiRequests.PublishKeyRequest;
-import io.wgfabric.protocol.internal.wire.ApiRequests.QuarantineRequest;
-import io.wgfabric.protocol.internal.wire.ApiRequests.RenameNodeRequest;
-import io.wgfabric.protocol.internal.wire.ApiRequests.SetHubRequest;
-import io.wgfabric.protocol.internal.wire.ApiRequests.SetRoutesRequest;
-import io.wgfabric.protocol.internal.wire.ApiRequests.SetTagsRequest;
-import io.wgfabric.protocol.internal.wire.ApiRequests.UpdateEndpointsRequest;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import io.wgfabric.protocol.internal.wire.HeartbeatResponse;
-import io.wgfabric.protocol.internal.wire.NodeInfo;
 import io.wgfabric.protocol.internal.wire.PresharedKeyRequest;
+import io.wgfabric.protocol.internal.wire.PublishKeyRequest;
+import io.wgfabric.protocol.internal.wire.SetIpv6Request;
+import io.wgfabric.protocol.internal.wire.SetRoutesRequest;
+import io.wgfabric.protocol.internal.wire.UpdateEndpointsRequest;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Comparator;
@@ -212,7 +213,7 @@ final class NodeResource {
     }
 
     void setIpv6(RestExchange exchange) {
-        boolean enabled = exchange.parseBody(ApiRequests.SetIpv6Request.class).enabled();
+        boolean enabled = exchange.parseBody(SetIpv6Request.class).enabled();
         update(exchange, node -> new InternalCommand.SetIpv6(node, enabled));
     }
 

@@ -1,14 +1,14 @@
 package io.wgfabric.manager.internal.rest;
 
-import io.wgfabric.api.Cluster;
-import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.core.internal.access.PolicyEvaluator;
 import io.wgfabric.core.internal.state.TenantIsolationHandler;
+import io.wgfabric.manager.client.model.StatusResponse.PolicyProblems;
 import io.wgfabric.protocol.internal.access.TrafficSourceOrDestination;
-import io.wgfabric.protocol.internal.wire.StatusResponse.PolicyProblems;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

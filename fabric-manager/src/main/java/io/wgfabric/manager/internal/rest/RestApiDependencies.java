@@ -1,11 +1,9 @@
 package io.wgfabric.manager.internal.rest;
 
-import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
-import io.wgfabric.api.node.Node;
-import io.wgfabric.core.AgentlessDeviceService;
-import io.wgfabric.core.NodeJoinService;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.internal.manager.ClusterKeyring;
 import io.wgfabric.core.internal.manager.NetmapPublisher;
@@ -16,6 +14,8 @@ import io.wgfabric.core.internal.manager.SigningKeyRotation;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.presence.OutdatedNetmapDetector;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
+import io.wgfabric.core.internal.service.AgentlessDeviceService;
+import io.wgfabric.core.internal.service.NodeJoinService;
 import io.wgfabric.manager.internal.relay.RelayKeyIssuer;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.time.InstantSource;

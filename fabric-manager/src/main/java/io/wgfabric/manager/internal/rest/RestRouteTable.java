@@ -18,20 +18,43 @@ import static io.wgfabric.manager.internal.rest.routing.ApiRoute.POST;
 import static io.wgfabric.manager.internal.rest.routing.ApiRoute.PUT;
 
 import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.TokenInfo;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.DnsName;
-import io.wgfabric.api.net.DnsSettings;
+import io.wgfabric.api.net.DnsUpstream;
 import io.wgfabric.api.net.PoolUsage;
 import io.wgfabric.api.net.PortRange;
+import io.wgfabric.api.node.AddDeviceRequest;
 import io.wgfabric.api.policy.AccessPolicy;
-import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.core.internal.service.AgentlessDeviceMessages;
+import io.wgfabric.manager.client.model.AddDeviceResponse;
+import io.wgfabric.manager.client.model.AddressAllocationInfo;
+import io.wgfabric.manager.client.model.AuditPage;
+import io.wgfabric.manager.client.model.CreateTokenResponse;
+import io.wgfabric.manager.client.model.DnsResponse;
+import io.wgfabric.manager.client.model.NodeInfo;
+import io.wgfabric.manager.client.model.PairInfo;
+import io.wgfabric.manager.client.model.PolicyExplanation;
+import io.wgfabric.manager.client.model.PolicyImpact;
+import io.wgfabric.manager.client.model.PolicyResponse;
+import io.wgfabric.manager.client.model.ProbeResponse;
+import io.wgfabric.manager.client.model.StatusResponse;
+import io.wgfabric.manager.client.model.TokenDetails;
 import io.wgfabric.manager.internal.metrics.MetricsHistory;
 import io.wgfabric.manager.internal.rest.audit.AuditSearch;
 import io.wgfabric.manager.internal.rest.auth.AuthFilter;
 import io.wgfabric.manager.internal.rest.auth.IdentityProviderResource;
 import io.wgfabric.manager.internal.rest.auth.OidcAuthenticator;
 import io.wgfabric.manager.internal.rest.auth.WebUiSessionStore;
+import io.wgfabric.manager.internal.rest.messages.ApiRequests;
+import io.wgfabric.manager.internal.rest.messages.ApiResponses;
+import io.wgfabric.manager.internal.rest.messages.CaBundle;
+import io.wgfabric.manager.internal.rest.messages.CreateOperatorResponse;
+import io.wgfabric.manager.internal.rest.messages.OperatorInfo;
+import io.wgfabric.manager.internal.rest.messages.SignInMessages;
+import io.wgfabric.manager.internal.rest.messages.SigningKeyInfo;
 import io.wgfabric.manager.internal.rest.routing.AccessRequirement;
 import io.wgfabric.manager.internal.rest.routing.ApiParameter;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
@@ -40,29 +63,22 @@ import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.internal.rest.routing.OpenApiDocument;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import io.wgfabric.protocol.internal.relay.RelayFrame;
-import io.wgfabric.protocol.internal.wire.AddressAllocationInfo;
-import io.wgfabric.protocol.internal.wire.AgentlessDeviceMessages;
-import io.wgfabric.protocol.internal.wire.ApiRequests;
-import io.wgfabric.protocol.internal.wire.ApiResponses;
-import io.wgfabric.protocol.internal.wire.CaBundle;
 import io.wgfabric.protocol.internal.wire.CallerResponse;
 import io.wgfabric.protocol.internal.wire.CertificateRequest;
 import io.wgfabric.protocol.internal.wire.CertificateResponse;
-import io.wgfabric.protocol.internal.wire.CreateOperatorResponse;
+import io.wgfabric.protocol.internal.wire.GatewayKeys;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import io.wgfabric.protocol.internal.wire.HeartbeatResponse;
 import io.wgfabric.protocol.internal.wire.JoinRequest;
 import io.wgfabric.protocol.internal.wire.JoinResponse;
-import io.wgfabric.protocol.internal.wire.NodeInfo;
-import io.wgfabric.protocol.internal.wire.OperatorInfo;
 import io.wgfabric.protocol.internal.wire.PresharedKeyRequest;
 import io.wgfabric.protocol.internal.wire.PresharedKeyResponse;
 import io.wgfabric.protocol.internal.wire.ProbeMessages;
+import io.wgfabric.protocol.internal.wire.PublishKeyRequest;
 import io.wgfabric.protocol.internal.wire.RelayKeyResponse;
-import io.wgfabric.protocol.internal.wire.SignInMessages;
-import io.wgfabric.protocol.internal.wire.SigningKeyInfo;
-import io.wgfabric.protocol.internal.wire.StatusResponse;
-import io.wgfabric.protocol.internal.wire.TokenInfo;
+import io.wgfabric.protocol.internal.wire.SetIpv6Request;
+import io.wgfabric.protocol.internal.wire.SetRoutesRequest;
+import io.wgfabric.protocol.internal.wire.UpdateEndpointsRequest;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -211,13 +227,13 @@ final class RestRouteTable {
                         .describedAs(
                                 "Lists a node's tunnels that are not idle, as reported by that node, ordered by peer ID.")
                         .parameter(NODE_ID)
-                        .returnsPage(ApiResponses.PairInfo.class),
+                        .returnsPage(PairInfo.class),
                 route(POST, "/v1/nodes/{id}/probe", pairs::probe, VIEWER, MANAGER)
                         .named(ApiTag.MESH, "probeTunnel")
                         .describedAs("Makes a node ping a peer through their tunnel. Takes up to 10 seconds.")
                         .parameter(NODE_ID)
                         .accepts(ProbeMessages.ProbeRequest.class)
-                        .returns(ProbeMessages.ProbeResponse.class)
+                        .returns(ProbeResponse.class)
                         .withoutIdempotencyKey(),
                 route(POST, "/v1/probe-results", pairs::recordProbeResult, NODE)
                         .named(ApiTag.AGENT, "reportProbeResult")
@@ -235,7 +251,7 @@ final class RestRouteTable {
                         .named(ApiTag.AGENT, "publishNodeKey")
                         .describedAs("Publishes a node's new WireGuard public key during key rotation.")
                         .parameter(NODE_ID)
-                        .accepts(ApiRequests.PublishKeyRequest.class)
+                        .accepts(PublishKeyRequest.class)
                         .returns(NodeInfo.class),
                 route(POST, "/v1/nodes/{id}/preshared-keys", nodes::presharedKeys, ITSELF)
                         .named(ApiTag.AGENT, "fetchPresharedKeys")
@@ -258,7 +274,7 @@ final class RestRouteTable {
                         .named(ApiTag.AGENT, "updateEndpoints")
                         .describedAs("Updates the endpoints at which a node is reachable.")
                         .parameter(NODE_ID)
-                        .accepts(ApiRequests.UpdateEndpointsRequest.class)
+                        .accepts(UpdateEndpointsRequest.class)
                         .returns(NodeInfo.class),
                 route(POST, "/v1/nodes/{id}/rotate", nodes::rotate, OPERATOR, MANAGER, ITSELF)
                         .named(ApiTag.NODES, "rotateNodeKeys")
@@ -309,13 +325,13 @@ final class RestRouteTable {
                         .named(ApiTag.AGENT, "reportIpv6Support")
                         .describedAs("Reports whether a node can use its IPv6 address. If not, DNS omits it.")
                         .parameter(NODE_ID)
-                        .accepts(ApiRequests.SetIpv6Request.class)
+                        .accepts(SetIpv6Request.class)
                         .returns(NodeInfo.class),
                 route(PUT, "/v1/nodes/{id}/offered-routes", nodes::advertiseRoutes, ITSELF)
                         .named(ApiTag.AGENT, "advertiseRoutes")
                         .describedAs("Sets the subnet routes that a node advertises.")
                         .parameter(NODE_ID)
-                        .accepts(ApiRequests.SetRoutesRequest.class)
+                        .accepts(SetRoutesRequest.class)
                         .returns(NodeInfo.class),
                 route(PUT, "/v1/nodes/{id}/routes", nodes::approveRoutes, OPERATOR, MANAGER)
                         .named(ApiTag.NODES, "approveRoutes")
@@ -325,19 +341,19 @@ final class RestRouteTable {
                                 "same-site",
                                 boolean.class,
                                 "Make the node a standby router for subnets that another node already routes.")
-                        .accepts(ApiRequests.SetRoutesRequest.class)
+                        .accepts(SetRoutesRequest.class)
                         .returns(NodeInfo.class),
                 route(GET, "/v1/nodes/{id}/gateway-keys", devices::gatewayKeys, ITSELF)
                         .named(ApiTag.AGENT, "getGatewayKeys")
                         .describedAs("Returns the WireGuard keys for a node's tunnels to agentless devices.")
                         .parameter(NODE_ID)
-                        .returns(AgentlessDeviceMessages.GatewayKeys.class),
+                        .returns(GatewayKeys.class),
                 route(POST, "/v1/devices", devices::add, OPERATOR, MANAGER)
                         .named(ApiTag.DEVICES, "addDevice")
                         .describedAs(
                                 "Adds a device (a node without an agent). Its configuration file is returned only once.")
-                        .accepts(AgentlessDeviceMessages.AddDeviceRequest.class)
-                        .returns(201, AgentlessDeviceMessages.AddDeviceResponse.class),
+                        .accepts(AddDeviceRequest.class)
+                        .returns(201, AddDeviceResponse.class),
                 route(POST, "/v1/devices/{id}/renew", nodes::renewDevice, OPERATOR, MANAGER)
                         .named(ApiTag.DEVICES, "renewDevice")
                         .describedAs("Sets or removes the expiry of a device. Its configuration stays valid.")
@@ -348,7 +364,7 @@ final class RestRouteTable {
                         .named(ApiTag.DEVICES, "joinDevice")
                         .describedAs("Adds a device (an agentless WireGuard client) using a join token.")
                         .accepts(AgentlessDeviceMessages.DeviceJoinRequest.class)
-                        .returns(201, AgentlessDeviceMessages.AddDeviceResponse.class)
+                        .returns(201, AddDeviceResponse.class)
                         .withoutIdempotencyKey()
                         .failsWith(403, 409),
                 route(POST, "/v1/devices/import", devices::importServer, ADMIN, MANAGER)
@@ -399,23 +415,23 @@ final class RestRouteTable {
                 route(GET, "/v1/policy", policies::show, VIEWER, MANAGER)
                         .named(ApiTag.POLICY, "getPolicy")
                         .describedAs("Returns the access policy and the nodes that do not enforce it.")
-                        .returns(ApiResponses.PolicyResponse.class),
+                        .returns(PolicyResponse.class),
                 route(PUT, "/v1/policy", policies::set, ADMIN)
                         .named(ApiTag.POLICY, "setPolicy")
                         .describedAs("Sets the access policy if its embedded tests pass." + ALSO_YAML)
                         .query("merge-tenants", boolean.class, "Confirm a change that ends the isolation of tenants.")
                         .accepts(AccessPolicy.class)
-                        .returns(ApiResponses.PolicyImpact.class),
+                        .returns(PolicyImpact.class),
                 route(DELETE, "/v1/policy", policies::remove, ADMIN)
                         .named(ApiTag.POLICY, "removePolicy")
                         .describedAs("Removes the access policy, allowing all traffic between nodes.")
                         .query("merge-tenants", boolean.class, "Confirm a change that ends the isolation of tenants.")
-                        .returns(ApiResponses.PolicyImpact.class),
+                        .returns(PolicyImpact.class),
                 route(POST, "/v1/policy/test", policies::test, VIEWER, MANAGER)
                         .named(ApiTag.POLICY, "testPolicy")
                         .describedAs("Previews the effect of an access policy without applying it." + ALSO_YAML)
                         .accepts(AccessPolicy.class)
-                        .returns(ApiResponses.PolicyImpact.class)
+                        .returns(PolicyImpact.class)
                         .withoutIdempotencyKey(),
                 route(GET, "/v1/policy/explain", policies::explain, VIEWER, MANAGER)
                         .named(ApiTag.POLICY, "explainConnection")
@@ -426,7 +442,7 @@ final class RestRouteTable {
                                 String.class,
                                 "Destination: a node name, ID or address, a routed address or subnet, or 'internet'.")
                         .requiredQuery("port", PortRange.class, "Protocol and port, e.g. tcp/5432, udp/53 or icmp.")
-                        .returns(ApiResponses.PolicyExplanation.class),
+                        .returns(PolicyExplanation.class),
                 route(GET, "/v1/policy/versions", policies::listVersions, VIEWER, MANAGER)
                         .named(ApiTag.POLICY, "listPolicyVersions")
                         .describedAs("Lists recent versions of the access policy, with the active one last.")
@@ -434,33 +450,33 @@ final class RestRouteTable {
                 route(GET, "/v1/dns", dns::list, VIEWER, MANAGER)
                         .named(ApiTag.DNS, "getDnsSettings")
                         .describedAs("Returns the cluster's DNS domain and records.")
-                        .returns(ApiResponses.DnsResponse.class),
+                        .returns(DnsResponse.class),
                 route(POST, "/v1/dns/records", dns::add, OPERATOR, MANAGER)
                         .named(ApiTag.DNS, "addDnsRecord")
                         .describedAs("Adds a custom DNS record.")
                         .accepts(ApiRequests.AddDnsRecordRequest.class)
-                        .returns(ApiResponses.DnsResponse.class),
+                        .returns(DnsResponse.class),
                 route(DELETE, "/v1/dns/records/{name}", dns::remove, OPERATOR, MANAGER)
                         .named(ApiTag.DNS, "removeDnsRecords")
                         .describedAs("Removes all custom DNS records that have the given name.")
                         .parameter(path("name", DnsName.class, "Name of the records, without the domain."))
-                        .returns(ApiResponses.DnsResponse.class),
+                        .returns(DnsResponse.class),
                 route(PUT, "/v1/dns/domain", dns::setDomain, ADMIN)
                         .named(ApiTag.DNS, "setDnsDomain")
                         .describedAs("Sets the cluster's DNS domain.")
                         .accepts(ApiRequests.SetDomainRequest.class)
-                        .returns(ApiResponses.DnsResponse.class),
+                        .returns(DnsResponse.class),
                 route(PUT, "/v1/dns/upstreams", dns::setUpstream, ADMIN)
                         .named(ApiTag.DNS, "setDnsUpstream")
                         .describedAs("Sets the DNS servers that resolve a private domain."
                                 + " An empty server list stops forwarding queries to them.")
-                        .accepts(DnsSettings.Upstream.class)
-                        .returns(ApiResponses.DnsResponse.class),
+                        .accepts(DnsUpstream.class)
+                        .returns(DnsResponse.class),
                 route(POST, "/v1/tokens", tokens::create, OPERATOR, MANAGER)
                         .named(ApiTag.TOKENS, "createToken")
                         .describedAs("Creates a join token. The token itself is returned only once.")
                         .accepts(CreateTokenRequest.class)
-                        .returns(201, TokenInfo.CreateTokenResponse.class),
+                        .returns(201, CreateTokenResponse.class),
                 route(GET, "/v1/tokens", tokens::list, VIEWER, MANAGER)
                         .named(ApiTag.TOKENS, "listTokens")
                         .describedAs("Lists join tokens, ordered by ID, without their secrets.")
@@ -469,7 +485,7 @@ final class RestRouteTable {
                         .named(ApiTag.TOKENS, "getToken")
                         .describedAs("Returns a join token without its secret, and the nodes that joined with it.")
                         .parameter(TOKEN_ID)
-                        .returns(TokenInfo.TokenDetails.class),
+                        .returns(TokenDetails.class),
                 route(DELETE, "/v1/tokens/{id}", tokens::revoke, OPERATOR, MANAGER)
                         .named(ApiTag.TOKENS, "revokeToken")
                         .describedAs("Revokes a join token, so that no more nodes can join with it.")
@@ -637,7 +653,7 @@ final class RestRouteTable {
                                         + " such as new endpoints and keys. Default: the main audit log.")
                         .query("limit", int.class, "Maximum number of entries to return, from 1 to 1000. Default: 100.")
                         .query("after", long.class, "Return the entries after this entry number.")
-                        .returns(ApiResponses.AuditPage.class),
+                        .returns(AuditPage.class),
                 route(GET, "/v1/audit/search", status::searchAudit, VIEWER, MANAGER)
                         .named(ApiTag.CLUSTER, "searchAuditEntries")
                         .describedAs("Returns the retained audit log entries that match all given filters.")

@@ -2,18 +2,18 @@ package io.wgfabric.manager.internal.rest;
 
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.validated;
 
-import io.wgfabric.api.FabricStateView;
-import io.wgfabric.api.security.SigningKeyType;
-import io.wgfabric.api.security.SigningKeyVersions;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.SigningKeyType;
+import io.wgfabric.api.internal.state.SigningKeyVersions;
 import io.wgfabric.core.internal.crypto.PemFiles;
+import io.wgfabric.manager.internal.rest.messages.ApiRequests.RetireKeyRequest;
+import io.wgfabric.manager.internal.rest.messages.CaBundle;
+import io.wgfabric.manager.internal.rest.messages.SigningKeyInfo;
+import io.wgfabric.manager.internal.rest.messages.SigningKeyInfo.State;
 import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import io.wgfabric.protocol.internal.crypto.TrustBundle;
 import io.wgfabric.protocol.internal.netmap.Netmap;
-import io.wgfabric.protocol.internal.wire.ApiRequests.RetireKeyRequest;
-import io.wgfabric.protocol.internal.wire.CaBundle;
-import io.wgfabric.protocol.internal.wire.SigningKeyInfo;
-import io.wgfabric.protocol.internal.wire.SigningKeyInfo.State;
 import java.util.Comparator;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;

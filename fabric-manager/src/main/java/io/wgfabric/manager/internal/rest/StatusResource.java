@@ -3,39 +3,39 @@ package io.wgfabric.manager.internal.rest;
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.unavailable;
 
 import io.wgfabric.api.AuditEntry;
-import io.wgfabric.api.Cluster;
-import io.wgfabric.api.Command;
-import io.wgfabric.api.Event;
-import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.node.ManagerEndpoints;
-import io.wgfabric.api.node.Node;
-import io.wgfabric.api.security.Operator;
+import io.wgfabric.api.security.AccessLevel;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
+import io.wgfabric.core.internal.log.RaftRole;
 import io.wgfabric.core.internal.presence.ClusterClock;
 import io.wgfabric.core.internal.state.model.AuditLogHashChain;
+import io.wgfabric.manager.client.model.AuditEntryInfo;
+import io.wgfabric.manager.client.model.AuditPage;
+import io.wgfabric.manager.client.model.ClusterTimeInfo;
+import io.wgfabric.manager.client.model.NodeInfo;
+import io.wgfabric.manager.client.model.StatusResponse;
+import io.wgfabric.manager.client.model.StatusResponse.ManagerInfo;
+import io.wgfabric.manager.client.model.StatusResponse.ManagerRef;
+import io.wgfabric.manager.client.model.StatusResponse.ManagerRole;
+import io.wgfabric.manager.client.model.StatusResponse.RaftInfo;
 import io.wgfabric.manager.internal.rest.audit.AuditSearch;
+import io.wgfabric.manager.internal.rest.messages.ApiResponses.HealthResponse;
+import io.wgfabric.manager.internal.rest.messages.ApiResponses.SealingKeyRotationResponse;
+import io.wgfabric.manager.internal.rest.messages.ApiResponses.SetTimeResponse;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import io.wgfabric.protocol.internal.BuildVersion;
 import io.wgfabric.protocol.internal.FeatureLevels;
-import io.wgfabric.protocol.internal.wire.ApiResponses.AuditPage;
-import io.wgfabric.protocol.internal.wire.ApiResponses.HealthResponse;
-import io.wgfabric.protocol.internal.wire.ApiResponses.SealingKeyRotationResponse;
-import io.wgfabric.protocol.internal.wire.ApiResponses.SetTimeResponse;
-import io.wgfabric.protocol.internal.wire.AuditEntryInfo;
-import io.wgfabric.protocol.internal.wire.ClusterTimeInfo;
-import io.wgfabric.protocol.internal.wire.NodeInfo;
-import io.wgfabric.protocol.internal.wire.RaftRole;
-import io.wgfabric.protocol.internal.wire.StatusResponse;
-import io.wgfabric.protocol.internal.wire.StatusResponse.ManagerInfo;
-import io.wgfabric.protocol.internal.wire.StatusResponse.ManagerRef;
-import io.wgfabric.protocol.internal.wire.StatusResponse.ManagerRole;
-import io.wgfabric.protocol.internal.wire.StatusResponse.RaftInfo;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.EnumSet;
@@ -75,7 +75,7 @@ final class StatusResource {
     void status(RestExchange exchange) {
         boolean exact = exchange.booleanParam("exact")
                 && exchange.caller() instanceof ApiCallerIdentity.ApiUser user
-                && user.access() == Operator.AccessLevel.ADMIN;
+                && user.access() == AccessLevel.ADMIN;
         support.respondToRead(
                 exchange, support.readForCaller(exchange), read -> toResponse(read, exact, exchange.caller()));
     }

@@ -1,12 +1,12 @@
 package io.wgfabric.manager.internal.server;
 
-import io.wgfabric.api.Cluster;
-import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.ManagerEndpoints;
-import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.manager.internal.storage.HostPort;
 import io.wgfabric.manager.internal.storage.ServerSettings;

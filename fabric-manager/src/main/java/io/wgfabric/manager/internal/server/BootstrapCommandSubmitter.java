@@ -1,8 +1,8 @@
 package io.wgfabric.manager.internal.server;
 
-import io.wgfabric.api.Command;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.log.ReplicatedLogException;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import java.util.concurrent.CompletionException;

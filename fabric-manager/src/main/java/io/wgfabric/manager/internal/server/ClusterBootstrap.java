@@ -2,9 +2,11 @@ package io.wgfabric.manager.internal.server;
 
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.security.AccessLevel;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.Operator;
+import io.wgfabric.core.internal.crypto.OperatorCredential;
 import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
 import io.wgfabric.core.internal.manager.ClusterKeyring;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
@@ -12,7 +14,6 @@ import io.wgfabric.core.internal.state.InternalCommand.BootstrapCluster;
 import io.wgfabric.manager.internal.storage.DataDirectory;
 import io.wgfabric.manager.internal.storage.OperatorCredentialFile;
 import io.wgfabric.manager.internal.storage.ServerSettings;
-import io.wgfabric.protocol.internal.crypto.OperatorCredential;
 import io.wgfabric.protocol.internal.crypto.SecretCipher;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -43,7 +44,7 @@ final class ClusterBootstrap {
         ClusterId cluster = ClusterId.of(random.nextLong());
         SecretCipher sealer = new SecretCipher(sealingKey);
         OperatorCredential admin = OperatorCredential.generate();
-        Operator operator = new Operator(admin.id(), "admin", Operator.AccessLevel.ADMIN, admin.hash());
+        Operator operator = new Operator(admin.id(), "admin", AccessLevel.ADMIN, admin.hash());
         BootstrapCluster bootstrap = ClusterKeyring.bootstrap(cluster, pools, sealer, operator, clock.instant());
         try (FabricStateReplica scratch = FabricStateReplica.open(new InMemoryReplicatedLog(), clock)) {
             BootstrapCommandSubmitter.submit(scratch, ACTOR, "init:bootstrap", bootstrap);

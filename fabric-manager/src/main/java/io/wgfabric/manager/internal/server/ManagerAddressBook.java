@@ -1,9 +1,9 @@
 package io.wgfabric.manager.internal.server;
 
-import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.node.Node;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.manager.internal.storage.DataDirectory.ManagerAddresses;
 import io.wgfabric.manager.internal.storage.HostPort;

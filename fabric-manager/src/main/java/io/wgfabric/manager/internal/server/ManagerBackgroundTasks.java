@@ -1,13 +1,13 @@
 package io.wgfabric.manager.internal.server;
 
-import io.wgfabric.api.CommandOutcome;
-import io.wgfabric.api.Fabric;
-import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
-import io.wgfabric.api.node.Node;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.command.Fabric;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.core.internal.manager.LeaderControlLoop;
 import io.wgfabric.core.internal.manager.RejectedRequestAuditor;

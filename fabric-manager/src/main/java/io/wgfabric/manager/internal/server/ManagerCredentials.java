@@ -1,8 +1,8 @@
 package io.wgfabric.manager.internal.server;
 
-import io.wgfabric.api.FabricStateView;
-import io.wgfabric.api.security.SigningKeyType;
-import io.wgfabric.api.security.SigningKeyVersions;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.SigningKeyType;
+import io.wgfabric.api.internal.state.SigningKeyVersions;
 import io.wgfabric.protocol.internal.crypto.ReloadableKeyManager;
 import io.wgfabric.protocol.internal.crypto.TlsContexts;
 import io.wgfabric.protocol.internal.crypto.TrustBundle;

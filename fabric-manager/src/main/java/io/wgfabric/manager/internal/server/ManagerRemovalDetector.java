@@ -1,5 +1,6 @@
 package io.wgfabric.manager.internal.server;
 
+import io.wgfabric.api.ApiProblemType;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
@@ -11,7 +12,6 @@ import io.wgfabric.protocol.internal.crypto.ClusterTrustManager;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
-import io.wgfabric.protocol.internal.wire.ApiProblemType;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;

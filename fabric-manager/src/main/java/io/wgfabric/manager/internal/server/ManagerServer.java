@@ -1,12 +1,10 @@
 package io.wgfabric.manager.internal.server;
 
-import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.Node;
-import io.wgfabric.core.AgentlessDeviceService;
-import io.wgfabric.core.NodeJoinService;
 import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.internal.manager.ClusterKeyring;
 import io.wgfabric.core.internal.manager.NetmapPublisher;
@@ -17,6 +15,9 @@ import io.wgfabric.core.internal.manager.SigningKeyRotation;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.presence.OutdatedNetmapDetector;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
+import io.wgfabric.core.internal.service.AgentlessDeviceService;
+import io.wgfabric.core.internal.service.DefaultTokenIssuer;
+import io.wgfabric.core.internal.service.NodeJoinService;
 import io.wgfabric.manager.internal.relay.Relay;
 import io.wgfabric.manager.internal.relay.RelayKeyIssuer;
 import io.wgfabric.manager.internal.rest.ObservedPeerEndpoints;
@@ -189,7 +190,7 @@ public final class ManagerServer implements AutoCloseable {
                 keyring,
                 new NodeJoinService(
                         fabric, keyring, netmaps, refusals, sealingKey, fabric.clock(), presence::isOffline),
-                new TokenIssuer(fabric, keyring),
+                new DefaultTokenIssuer(fabric, keyring),
                 new SealingKeyRotation(fabric, sealingKey),
                 new SigningKeyRotation(fabric, keyring, sealingKey, fabric.clock()),
                 new PresharedKeyIssuer(fabric, sealingKey),

@@ -4,14 +4,14 @@ import static io.wgfabric.manager.internal.server.ConnectivityProbe.acceptsTcp;
 import static io.wgfabric.manager.internal.server.ConnectivityProbe.isTrustedServer;
 import static java.util.concurrent.CompletableFuture.supplyAsync;
 
-import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.node.ManagerEndpoints;
-import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.replica.OfflineStateLoader;

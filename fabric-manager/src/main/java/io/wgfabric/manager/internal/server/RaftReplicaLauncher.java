@@ -2,9 +2,9 @@ package io.wgfabric.manager.internal.server;
 
 import static java.util.Objects.requireNonNull;
 
-import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.manager.internal.storage.DataDirectory;
 import io.wgfabric.manager.internal.storage.ServerSettings;

@@ -1,10 +1,10 @@
 package io.wgfabric.manager.internal.server;
 
-import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.core.internal.log.RaftRole;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.protocol.internal.system.LogMessageThrottle;
-import io.wgfabric.protocol.internal.wire.RaftRole;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;

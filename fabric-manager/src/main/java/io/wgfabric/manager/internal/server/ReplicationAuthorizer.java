@@ -1,10 +1,10 @@
 package io.wgfabric.manager.internal.server;
 
-import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.node.Node;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.protocol.internal.crypto.NodeIdentity;
 import java.net.InetAddress;

@@ -1,8 +1,8 @@
 package io.wgfabric.manager.internal.server;
 
-import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.core.internal.manager.SealingKeyRotation;
 import io.wgfabric.manager.internal.storage.SealingKeyFile;
 import io.wgfabric.protocol.internal.crypto.CryptoException;

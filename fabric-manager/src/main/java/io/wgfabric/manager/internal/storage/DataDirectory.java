@@ -1,9 +1,9 @@
 package io.wgfabric.manager.internal.storage;
 
-import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.node.ManagerEndpoints;
-import io.wgfabric.api.node.Node;
 import io.wgfabric.jgroups.internal.StoppedRaftLog;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.crypto.Certificates;

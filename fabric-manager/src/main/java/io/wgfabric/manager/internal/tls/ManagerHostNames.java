@@ -1,7 +1,7 @@
 package io.wgfabric.manager.internal.tls;
 
-import io.wgfabric.api.FabricStateView;
-import io.wgfabric.api.node.Node;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.protocol.internal.crypto.SubjectAltName;
 import java.util.ArrayList;

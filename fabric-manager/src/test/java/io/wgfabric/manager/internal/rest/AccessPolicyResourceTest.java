@@ -4,12 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.Command;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
+import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -3,10 +3,10 @@ package io.wgfabric.manager.internal.rest;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-import io.wgfabric.api.Command;
 import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.state.InternalCommand;
 import io.wgfabric.manager.internal.rest.audit.AuditSearch.AuditSearchResponse;
 import io.wgfabric.protocol.internal.codec.Json;

@@ -6,14 +6,14 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.Command.ApproveNode;
-import io.wgfabric.api.Command.QuarantineNode;
-import io.wgfabric.api.Command.RemoveNode;
-import io.wgfabric.api.Command.RenewNode;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.core.internal.command.Command.ApproveNode;
+import io.wgfabric.core.internal.command.Command.QuarantineNode;
+import io.wgfabric.core.internal.command.Command.RemoveNode;
+import io.wgfabric.core.internal.command.Command.RenewNode;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.crypto.CertificateRenewalPolicy;

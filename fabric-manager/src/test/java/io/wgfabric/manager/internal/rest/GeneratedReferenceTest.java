@@ -3,7 +3,7 @@ package io.wgfabric.manager.internal.rest;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.manager.internal.rest.openapi.OpenApiGenerator;
 import io.wgfabric.protocol.internal.BuildVersion;
 import io.wgfabric.protocol.internal.codec.Json;

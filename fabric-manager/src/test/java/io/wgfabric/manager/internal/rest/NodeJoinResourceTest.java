@@ -10,10 +10,10 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.AuditEntry;
-import io.wgfabric.api.Command.RevokeToken;
-import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.core.TokenIssuer;
+import io.wgfabric.core.internal.command.Command.RevokeToken;
 import io.wgfabric.core.internal.manager.RejectedRequestAuditor;
 import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.codec.Json;

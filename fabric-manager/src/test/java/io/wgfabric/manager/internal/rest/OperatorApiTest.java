@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.node.TrafficStats;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
@@ -129,7 +130,7 @@ class OperatorApiTest extends ManagerTestBase {
     @Test
     void nodeDetailsIncludeHeartbeatData() throws Exception {
         TestManager.JoinedNode peer = manager.join("peer");
-        Heartbeat.TrafficStats traffic = new Heartbeat.TrafficStats(2L, 119L, 1 << 20, 1 << 21);
+        TrafficStats traffic = new TrafficStats(2L, 119L, 1 << 20, 1 << 21);
         Heartbeat heartbeat =
                 new Heartbeat(1, new Revision(3), new Revision(2), "9.9", "kernel 1.0.0", 4, traffic, null);
 

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.security.Operator.AccessLevel;
-import io.wgfabric.protocol.internal.crypto.OperatorCredential;
+import io.wgfabric.api.security.AccessLevel;
+import io.wgfabric.core.internal.crypto.OperatorCredential;
 import java.util.Locale;
 import java.util.Map;
 import java.util.UUID;

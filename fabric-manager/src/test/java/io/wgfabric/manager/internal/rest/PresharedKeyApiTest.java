@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
-import io.wgfabric.api.Command.QuarantineNode;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.core.internal.command.Command.QuarantineNode;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.wire.PresharedKeyRequest;
 import io.wgfabric.protocol.internal.wire.PresharedKeyRequest.PeerPair;

@@ -4,13 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.nimbusds.jwt.JWTClaimsSet;
-import io.wgfabric.api.Command;
+import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.http.RestResponse;
 import io.wgfabric.manager.internal.oidc.OpenIdClient.SignInAttempt;
 import io.wgfabric.manager.internal.rest.auth.WebUiSessionStore;
+import io.wgfabric.manager.internal.rest.messages.ApiRequests.IdentityProviderSettings;
 import io.wgfabric.protocol.internal.codec.Json;
-import io.wgfabric.protocol.internal.wire.ApiRequests.IdentityProviderSettings;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.Command;
+import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.manager.ClusterKeyring;
 import io.wgfabric.manager.internal.oidc.TerminalSignInClient;
 import io.wgfabric.manager.internal.server.ManagerApiClientFactory;

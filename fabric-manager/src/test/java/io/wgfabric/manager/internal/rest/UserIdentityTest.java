@@ -4,7 +4,7 @@ import static io.wgfabric.manager.internal.rest.TestResponse.assertStatus;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
-import io.wgfabric.api.Command;
+import io.wgfabric.core.internal.command.Command;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

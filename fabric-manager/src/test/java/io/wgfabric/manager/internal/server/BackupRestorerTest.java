@@ -6,13 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.AuditEntry;
-import io.wgfabric.api.Command.RemoveNode;
-import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.node.Node;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.core.internal.backup.Backup;
 import io.wgfabric.core.internal.backup.BackupException;
+import io.wgfabric.core.internal.command.Command.RemoveNode;
 import io.wgfabric.core.internal.replica.OfflineStateLoader;
 import io.wgfabric.core.internal.state.model.AuditLogHashChain;
 import io.wgfabric.core.internal.state.model.FabricState;

@@ -6,13 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.wgfabric.api.AuditEntry;
-import io.wgfabric.api.Command;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.codec.StateCodec;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.log.RaftRole;
 import io.wgfabric.core.internal.state.model.CommandEnvelope;
-import io.wgfabric.protocol.internal.wire.RaftRole;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;

@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
+import io.wgfabric.core.internal.log.RaftRole;
 import io.wgfabric.manager.internal.storage.DataDirectory.ManagerAddresses;
 import io.wgfabric.manager.internal.storage.HostPort;
-import io.wgfabric.protocol.internal.wire.RaftRole;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Set;

@@ -9,18 +9,18 @@ import io.wgfabric.agent.internal.wireguard.ObservedInterfaceState;
 import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.internal.wireguard.WireGuardBackend;
 import io.wgfabric.agent.internal.wireguard.WireGuardChange;
-import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodePublicKeys;
-import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
 import io.wgfabric.core.internal.manager.ClusterKeyring;
+import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
 import io.wgfabric.core.internal.state.InternalCommand;
 import io.wgfabric.manager.internal.server.CompromisedManagerProxy.StreamInterceptor;
 import io.wgfabric.manager.internal.storage.ServerSettings;
@@ -263,7 +263,7 @@ class NetmapTamperingTest {
     @Test
     void rejectsNetmapOfAnotherCluster() {
         byte[] key = SecretCipher.generateKey();
-        try (EmbeddedFabric otherCluster = EmbeddedFabric.open(
+        try (DefaultEmbeddedFabric otherCluster = DefaultEmbeddedFabric.open(
                 new InMemoryReplicatedLog(), TestCluster.pools(), Bytes.of(key), InstantSource.system())) {
             FabricStateView view = otherCluster.fabric().view();
             String foreign = ClusterKeyring.open(view, new SecretCipher(key))

@@ -3,11 +3,11 @@ package io.wgfabric.manager.internal.server;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.api.Command;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,12 +1,12 @@
 package io.wgfabric.manager.internal.rest;
 
-import io.wgfabric.api.Command;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.node.ManagerEndpoints;
-import io.wgfabric.api.security.Operator.AccessLevel;
+import io.wgfabric.api.security.AccessLevel;
+import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.crypto.ManagerEncryptionKey;
 import io.wgfabric.core.internal.state.InternalCommand;
 import io.wgfabric.protocol.internal.FeatureLevels;

@@ -2,27 +2,26 @@ package io.wgfabric.manager.internal.rest;
 
 import static io.wgfabric.manager.internal.rest.TestResponse.assertStatus;
 
-import io.wgfabric.api.Command;
-import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.CreateTokenRequest;
-import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.api.security.AccessLevel;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.Operator;
-import io.wgfabric.api.security.Operator.AccessLevel;
-import io.wgfabric.core.AgentlessDeviceService;
-import io.wgfabric.core.NodeJoinService;
 import io.wgfabric.core.TokenIssuer;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.crypto.OperatorCredential;
 import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
 import io.wgfabric.core.internal.manager.ClusterKeyring;
 import io.wgfabric.core.internal.manager.NetmapPublisher;
@@ -33,6 +32,9 @@ import io.wgfabric.core.internal.manager.SigningKeyRotation;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.presence.OutdatedNetmapDetector;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
+import io.wgfabric.core.internal.service.AgentlessDeviceService;
+import io.wgfabric.core.internal.service.DefaultTokenIssuer;
+import io.wgfabric.core.internal.service.NodeJoinService;
 import io.wgfabric.core.internal.state.InternalCommand;
 import io.wgfabric.manager.internal.relay.RelayKeyIssuer;
 import io.wgfabric.manager.internal.rest.auth.AuthFilter;
@@ -48,7 +50,6 @@ import io.wgfabric.protocol.internal.crypto.Certificates;
 import io.wgfabric.protocol.internal.crypto.ClusterTrustManager;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
 import io.wgfabric.protocol.internal.crypto.NodeIdentity;
-import io.wgfabric.protocol.internal.crypto.OperatorCredential;
 import io.wgfabric.protocol.internal.crypto.ReloadableKeyManager;
 import io.wgfabric.protocol.internal.crypto.SecretCipher;
 import io.wgfabric.protocol.internal.crypto.TlsContexts;
@@ -113,7 +114,7 @@ final class TestManager implements AutoCloseable {
                 keyring,
                 new NodeJoinService(
                         fabric, keyring, netmaps, rejections, view -> Bytes.of(sealingKey), clock, presence::isOffline),
-                new TokenIssuer(fabric, keyring),
+                new DefaultTokenIssuer(fabric, keyring),
                 new SealingKeyRotation(fabric, view -> Bytes.of(sealingKey)),
                 new SigningKeyRotation(fabric, keyring, view -> Bytes.of(sealingKey), clock),
                 new PresharedKeyIssuer(fabric, view -> Bytes.of(sealingKey)),

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.internal.state.FabricStateView;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;

@@ -1,12 +1,12 @@
 package io.wgfabric.manager.internal.server;
 
-import io.wgfabric.api.Command;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.manager.internal.storage.PassphraseProvider;
 import io.wgfabric.manager.internal.storage.SealingKeyFile;
 import io.wgfabric.manager.internal.storage.ServerSettings;

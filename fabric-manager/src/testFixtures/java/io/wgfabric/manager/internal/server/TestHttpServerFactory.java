@@ -25,7 +25,7 @@ public final class TestHttpServerFactory {
 
     private static ManagerHttpServer select() {
         try {
-            return (ManagerHttpServer) Class.forName("io.wgfabric.javalin.http.RestServer")
+            return (ManagerHttpServer) Class.forName("io.wgfabric.javalin.internal.RestServer")
                     .getField("FRONTEND")
                     .get(null);
         } catch (ClassNotFoundException e) {

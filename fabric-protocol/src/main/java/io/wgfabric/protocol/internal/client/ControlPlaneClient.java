@@ -1,8 +1,8 @@
 package io.wgfabric.protocol.internal.client;
 
+import io.wgfabric.api.ApiProblemType;
 import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
 import io.wgfabric.protocol.internal.system.SchedulingDelay;
-import io.wgfabric.protocol.internal.wire.ApiProblemType;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.io.Closeable;
 import java.io.IOException;

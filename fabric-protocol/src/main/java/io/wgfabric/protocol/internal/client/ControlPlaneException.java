@@ -1,11 +1,11 @@
 package io.wgfabric.protocol.internal.client;
 
+import io.wgfabric.api.ApiProblemType;
 import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
-import io.wgfabric.protocol.internal.wire.ApiProblemType;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.ConnectException;

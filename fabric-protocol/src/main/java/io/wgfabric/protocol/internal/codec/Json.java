@@ -2,8 +2,6 @@ package io.wgfabric.protocol.internal.codec;
 
 import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
 import com.fasterxml.jackson.annotation.JsonInclude;
-import io.wgfabric.api.CommandOutcome;
-import io.wgfabric.api.Event;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
@@ -65,8 +63,6 @@ public final class Json {
                 .disable(DeserializationFeature.ACCEPT_FLOAT_AS_INT)
                 .withCoercionConfigDefaults(
                         config -> config.setCoercion(CoercionInputShape.EmptyString, CoercionAction.Fail))
-                .addMixIn(Event.class, JsonTypeTags.EventMixin.class)
-                .addMixIn(CommandOutcome.class, JsonTypeTags.OutcomeMixin.class)
                 .addModule(valueTypesModule())
                 .build();
     }

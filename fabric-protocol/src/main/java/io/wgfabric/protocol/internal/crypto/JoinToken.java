@@ -2,9 +2,9 @@ package io.wgfabric.protocol.internal.crypto;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
-import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.net.Prefix;
 import java.time.DateTimeException;
 import java.time.Instant;

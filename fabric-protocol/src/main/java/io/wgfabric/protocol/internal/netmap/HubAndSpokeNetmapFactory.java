@@ -1,12 +1,12 @@
 package io.wgfabric.protocol.internal.netmap;
 
-import io.wgfabric.api.Cluster;
-import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.Topology;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.Node;
-import io.wgfabric.api.node.Topology;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.protocol.internal.access.FilterRule;
 import io.wgfabric.protocol.internal.access.PacketFilterCompiler;

@@ -1,6 +1,6 @@
 package io.wgfabric.protocol.internal.netmap;
 
-import io.wgfabric.api.net.DnsSettings;
+import io.wgfabric.api.internal.state.DnsSettings;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;

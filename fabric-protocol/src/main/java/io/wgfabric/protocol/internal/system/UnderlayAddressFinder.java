@@ -1,6 +1,6 @@
 package io.wgfabric.protocol.internal.system;
 
-import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import java.io.IOException;

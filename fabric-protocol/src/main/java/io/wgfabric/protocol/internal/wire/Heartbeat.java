@@ -1,12 +1,13 @@
 package io.wgfabric.protocol.internal.wire;
 
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.TunnelStatus;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.TunnelStatus;
+import io.wgfabric.api.node.TrafficStats;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -89,34 +90,6 @@ public record Heartbeat(
     public static final int MAX_REASON_LENGTH = 256;
 
     private static final int SHA256_BYTES = 32;
-
-    /**
-     * Traffic statistics aggregated over all of a node's tunnels.
-     *
-     * @param newestHandshakeSeconds the age of the most recent handshake; null if there was none
-     * @param oldestHandshakeSeconds the greatest handshake age among live sessions; null if there are none
-     * @param receivedBytes the bytes received since the WireGuard peer entries were created
-     * @param sentBytes the bytes sent since the WireGuard peer entries were created
-     */
-    public record TrafficStats(
-            @Nullable Long newestHandshakeSeconds,
-            @Nullable Long oldestHandshakeSeconds,
-            long receivedBytes,
-            long sentBytes) {
-        public TrafficStats {
-            if (isNegative(newestHandshakeSeconds)
-                    || isNegative(oldestHandshakeSeconds)
-                    || receivedBytes < 0
-                    || sentBytes < 0) {
-                throw new IllegalArgumentException(
-                        "invalid heartbeat: handshake ages and byte counters must not be negative");
-            }
-        }
-
-        private static boolean isNegative(@Nullable Long value) {
-            return value != null && value < 0;
-        }
-    }
 
     /**
      * The status of the subnets and devices for which a node forwards traffic. Sent by gateways, and by subnet routers

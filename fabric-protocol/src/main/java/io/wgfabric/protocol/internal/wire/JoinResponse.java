@@ -5,8 +5,9 @@ import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.node.Node;
+import io.wgfabric.api.node.NodeState;
 import io.wgfabric.protocol.internal.crypto.CaCertificate;
 import io.wgfabric.protocol.internal.netmap.SignedNetmap;
 import java.util.List;
@@ -45,13 +46,13 @@ public record JoinResponse(
      * @param ephemeral whether the node is removed automatically after it goes offline
      */
     public record NewNode(
-            NodeId id, NodeName name, NodeRole role, Node.State state, List<Address> addresses, boolean ephemeral) {
+            NodeId id, NodeName name, NodeRole role, NodeState state, List<Address> addresses, boolean ephemeral) {
         public static NewNode of(Node node) {
             return new NewNode(node.id(), node.name(), node.role(), node.state(), node.addresses(), node.ephemeral());
         }
 
         public boolean isPending() {
-            return state == Node.State.PENDING;
+            return state == NodeState.PENDING;
         }
     }
 

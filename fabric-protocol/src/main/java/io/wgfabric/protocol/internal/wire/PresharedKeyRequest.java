@@ -1,7 +1,7 @@
 package io.wgfabric.protocol.internal.wire;
 
-import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.net.PublicKey;
 import java.util.List;
 import java.util.Objects;

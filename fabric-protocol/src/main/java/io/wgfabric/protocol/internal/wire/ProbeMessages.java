@@ -1,8 +1,8 @@
 package io.wgfabric.protocol.internal.wire;
 
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.internal.TunnelStatus;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.node.TunnelStatus;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -39,15 +39,4 @@ public final class ProbeMessages {
     @SentByAgent
     public record ProbeResult(
             long id, boolean answered, @Nullable TunnelStatus tunnel) {}
-
-    /**
-     * The outcome of a probe.
-     *
-     * @param answered whether the peer answered; absent if the node did not run the probe, because it is offline, does
-     *     not connect on demand or did not respond in time
-     * @param pair the tunnel after the ping; absent if the node has no report on it
-     */
-    public record ProbeResponse(@Nullable Boolean answered, ApiResponses.@Nullable PairInfo pair) {
-        public static final ProbeResponse NOT_RUN = new ProbeResponse(null, null);
-    }
 }

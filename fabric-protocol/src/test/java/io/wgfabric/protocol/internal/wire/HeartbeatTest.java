@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
-import io.wgfabric.api.node.TunnelStatus;
+import io.wgfabric.api.internal.TunnelStatus;
 import io.wgfabric.protocol.internal.codec.Json;
 import java.util.Collections;
 import java.util.List;

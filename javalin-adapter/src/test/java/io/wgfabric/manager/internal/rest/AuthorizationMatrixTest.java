@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
+import io.wgfabric.api.ApiProblemType;
 import io.wgfabric.manager.internal.rest.ApiAuthorizationFixture.CallResult;
-import io.wgfabric.protocol.internal.wire.ApiProblemType;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;

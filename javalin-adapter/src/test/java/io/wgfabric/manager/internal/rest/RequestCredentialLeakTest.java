@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.core.internal.codec.StateCodec;
+import io.wgfabric.core.internal.crypto.OperatorCredential;
 import io.wgfabric.manager.internal.server.CapturedLog;
 import io.wgfabric.manager.internal.server.SecretScanner;
-import io.wgfabric.protocol.internal.crypto.OperatorCredential;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;

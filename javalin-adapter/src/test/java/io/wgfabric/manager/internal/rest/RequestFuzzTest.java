@@ -4,9 +4,9 @@ import static io.wgfabric.manager.internal.rest.TestResponse.assertStatus;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.Command;
-import io.wgfabric.api.FabricStateView;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.core.internal.command.Command;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.javalin.http.ConnectionLimits;
-import io.wgfabric.javalin.http.RestServer;
+import io.wgfabric.javalin.internal.ConnectionLimits;
+import io.wgfabric.javalin.internal.RestServer;
 import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.io.BufferedReader;

@@ -1,11 +1,11 @@
 package io.wgfabric.core.internal.state.model;
 
-import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.Message;
-import io.wgfabric.api.common.MessageCode;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.AddressStatus;
 import io.wgfabric.api.net.PoolUsage;

@@ -1,8 +1,8 @@
 package io.wgfabric.core.internal.state.model;
 
-import io.wgfabric.api.Command;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.internal.command.Command;
 import java.time.Instant;
 import java.util.Objects;
 

@@ -1,10 +1,10 @@
 package io.wgfabric.core.internal.state.model;
 
-import io.wgfabric.api.CommandOutcome;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.internal.command.CommandOutcome;
 import java.time.Instant;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -2,8 +2,8 @@ package io.wgfabric.core.internal.state.model;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.Node;
 import java.util.Collection;
 import org.pcollections.TreePMap;
 import org.pcollections.TreePSet;

@@ -1,9 +1,9 @@
 package io.wgfabric.core.internal.state.model;
 
-import io.wgfabric.api.common.ClusterLimits;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.node.Node;
-import io.wgfabric.api.node.RemovedNode;
+import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.RemovedNode;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.wgfabric.manager.internal.rest.audit;
 
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.protocol.internal.wire.AuditEntryInfo;
+import io.wgfabric.manager.client.model.AuditEntryInfo;
 import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;

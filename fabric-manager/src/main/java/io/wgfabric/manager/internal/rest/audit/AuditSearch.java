@@ -2,8 +2,8 @@ package io.wgfabric.manager.internal.rest.audit;
 
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.invalid;
 
-import io.wgfabric.api.FabricStateView;
-import io.wgfabric.api.node.RemovedNode;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.RemovedNode;
 import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import java.time.Instant;

@@ -3,12 +3,13 @@ package io.wgfabric.manager.internal.rest.auth;
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.rateLimited;
 
 import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.Fabric;
-import io.wgfabric.api.FabricStateView;
-import io.wgfabric.api.node.Node;
-import io.wgfabric.api.node.RemovedNode;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.RemovedNode;
+import io.wgfabric.api.security.AccessLevel;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.Operator;
+import io.wgfabric.core.internal.command.Fabric;
+import io.wgfabric.core.internal.crypto.OperatorCredential;
 import io.wgfabric.core.internal.manager.RejectedRequestAuditor;
 import io.wgfabric.manager.internal.rest.auth.WebUiSessionStore.SessionOwner;
 import io.wgfabric.manager.internal.rest.routing.AccessRequirement;
@@ -18,7 +19,6 @@ import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import io.wgfabric.protocol.internal.crypto.CertificateRenewalPolicy;
 import io.wgfabric.protocol.internal.crypto.ClusterTrustManager;
 import io.wgfabric.protocol.internal.crypto.NodeIdentity;
-import io.wgfabric.protocol.internal.crypto.OperatorCredential;
 import io.wgfabric.protocol.internal.crypto.TrustBundle;
 import io.wgfabric.protocol.internal.ratelimit.RateLimiter;
 import java.security.cert.CertificateException;
@@ -269,7 +269,7 @@ public final class AuthFilter {
     /** Rejects a write request if its API credential has exceeded the rate limit; admins are exempt. */
     public void rateLimitWrite(ApiCallerIdentity caller) {
         if (caller instanceof ApiCallerIdentity.ApiUser user
-                && user.access() != Operator.AccessLevel.ADMIN
+                && user.access() != AccessLevel.ADMIN
                 && !operatorLimiter.tryAcquire(user.id())) {
             throw rateLimited("too many changes by this operator; retry later or use an admin credential");
         }

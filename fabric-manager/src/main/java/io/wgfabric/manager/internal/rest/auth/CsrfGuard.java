@@ -1,8 +1,8 @@
 package io.wgfabric.manager.internal.rest.auth;
 
+import io.wgfabric.api.ApiProblemType;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
-import io.wgfabric.protocol.internal.wire.ApiProblemType;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 

@@ -2,17 +2,17 @@ package io.wgfabric.manager.internal.rest.auth;
 
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.validated;
 
-import io.wgfabric.api.Cluster;
-import io.wgfabric.api.Command;
-import io.wgfabric.api.security.IdentityProvider;
+import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.IdentityProvider;
+import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.manager.internal.oidc.ProviderTrustManager;
+import io.wgfabric.manager.internal.rest.messages.ApiRequests.IdentityProviderSettings;
+import io.wgfabric.manager.internal.rest.messages.ApiResponses.IdentityProviderResponse;
+import io.wgfabric.manager.internal.rest.messages.SignInMessages.UserTokenRequest;
+import io.wgfabric.manager.internal.rest.messages.SignInMessages.UserTokenResponse;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
-import io.wgfabric.protocol.internal.wire.ApiRequests.IdentityProviderSettings;
-import io.wgfabric.protocol.internal.wire.ApiResponses.IdentityProviderResponse;
-import io.wgfabric.protocol.internal.wire.SignInMessages.UserTokenRequest;
-import io.wgfabric.protocol.internal.wire.SignInMessages.UserTokenResponse;
 import java.net.URI;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

@@ -1,6 +1,6 @@
 package io.wgfabric.manager.internal.rest.auth;
 
-import io.wgfabric.api.security.IdentityProvider;
+import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.manager.internal.oidc.IdTokenVerifier;
 import io.wgfabric.manager.internal.oidc.OpenIdClient;
 import java.io.IOException;

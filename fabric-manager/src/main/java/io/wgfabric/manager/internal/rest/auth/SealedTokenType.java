@@ -1,7 +1,7 @@
 package io.wgfabric.manager.internal.rest.auth;
 
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.security.IdentityProvider;
+import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
 import io.wgfabric.protocol.internal.crypto.SecretCipher;

@@ -1,12 +1,12 @@
 package io.wgfabric.manager.internal.rest.auth;
 
 import com.nimbusds.oauth2.sdk.pkce.CodeVerifier;
-import io.wgfabric.api.security.IdentityProvider;
+import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.manager.internal.oidc.OpenIdClient.Tokens;
 import io.wgfabric.manager.internal.oidc.SignInRejectedException;
+import io.wgfabric.manager.internal.rest.messages.SignInMessages.DeviceSignIn;
+import io.wgfabric.manager.internal.rest.messages.SignInMessages.UserTokenResponse;
 import io.wgfabric.protocol.internal.crypto.SecretCipher;
-import io.wgfabric.protocol.internal.wire.SignInMessages.DeviceSignIn;
-import io.wgfabric.protocol.internal.wire.SignInMessages.UserTokenResponse;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;

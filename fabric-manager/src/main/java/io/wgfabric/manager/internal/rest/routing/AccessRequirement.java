@@ -1,14 +1,14 @@
 package io.wgfabric.manager.internal.rest.routing;
 
+import io.wgfabric.api.ApiProblemType;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.StateVersion;
-import io.wgfabric.api.node.Node;
-import io.wgfabric.api.security.Operator.AccessLevel;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.security.AccessLevel;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity.ApiUser;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity.ExpiredNode;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity.Member;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity.RemovedMember;
-import io.wgfabric.protocol.internal.wire.ApiProblemType;
 import java.net.InetAddress;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;

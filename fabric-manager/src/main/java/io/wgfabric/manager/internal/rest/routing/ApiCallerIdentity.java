@@ -2,9 +2,10 @@ package io.wgfabric.manager.internal.rest.routing;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
-import io.wgfabric.api.node.Node;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.Operator;
+import io.wgfabric.api.security.AccessLevel;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.Operator;
 import org.jspecify.annotations.Nullable;
 
 /** The identity of a request's sender, as determined when the request arrived. */
@@ -78,7 +79,7 @@ public sealed interface ApiCallerIdentity {
 
         String name();
 
-        Operator.AccessLevel access();
+        AccessLevel access();
     }
 
     /** A user authenticated through OpenID Connect. */
@@ -94,7 +95,7 @@ public sealed interface ApiCallerIdentity {
         }
 
         @Override
-        public Operator.AccessLevel access() {
+        public AccessLevel access() {
             return user.access();
         }
 
@@ -112,7 +113,7 @@ public sealed interface ApiCallerIdentity {
         }
 
         @Override
-        public Operator.AccessLevel access() {
+        public AccessLevel access() {
             return operator.access();
         }
 

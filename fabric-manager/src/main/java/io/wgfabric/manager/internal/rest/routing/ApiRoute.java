@@ -1,6 +1,6 @@
 package io.wgfabric.manager.internal.rest.routing;
 
-import io.wgfabric.protocol.internal.wire.Page;
+import io.wgfabric.manager.internal.rest.messages.Page;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;

@@ -1,8 +1,8 @@
 package io.wgfabric.manager.internal.rest.routing;
 
-import io.wgfabric.api.Command;
-import io.wgfabric.api.CommandOutcome;
-import io.wgfabric.api.FabricStateView;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

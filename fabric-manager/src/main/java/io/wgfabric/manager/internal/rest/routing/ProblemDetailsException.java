@@ -1,7 +1,7 @@
 package io.wgfabric.manager.internal.rest.routing;
 
+import io.wgfabric.api.ApiProblemType;
 import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.protocol.internal.wire.ApiProblemType;
 import java.util.function.Supplier;
 
 /** Thrown to reject a REST request with an error response ({@link ProblemDetails}) before it reaches the Raft log. */

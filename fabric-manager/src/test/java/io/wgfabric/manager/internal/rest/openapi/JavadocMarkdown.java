@@ -6,7 +6,7 @@ import com.sun.source.doctree.DocTree;
 import com.sun.source.doctree.LinkTree;
 import com.sun.source.doctree.LiteralTree;
 import com.sun.source.doctree.TextTree;
-import io.wgfabric.api.common.ClusterLimits;
+import io.wgfabric.api.internal.ClusterLimits;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;

@@ -4,10 +4,10 @@ import static io.wgfabric.manager.internal.rest.openapi.ScalarSchemas.ofType;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.wgfabric.api.common.TextEnum;
-import io.wgfabric.api.common.TextOf;
+import io.wgfabric.api.internal.TextOf;
+import io.wgfabric.manager.internal.rest.messages.Page;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetails;
 import io.wgfabric.protocol.internal.codec.Json;
-import io.wgfabric.protocol.internal.wire.Page;
 import java.lang.reflect.AnnotatedParameterizedType;
 import java.lang.reflect.AnnotatedType;
 import java.lang.reflect.AnnotatedTypeVariable;

@@ -2,27 +2,31 @@ package io.wgfabric.manager.internal.rest.openapi;
 
 import static java.util.Map.entry;
 
+import io.wgfabric.api.internal.TunnelStatus;
+import io.wgfabric.api.internal.state.KeyRotation;
+import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.net.AddressStatus;
 import io.wgfabric.api.net.DnsRecord;
-import io.wgfabric.api.net.DnsSettings;
-import io.wgfabric.api.node.KeyRotation;
-import io.wgfabric.api.node.Node;
-import io.wgfabric.api.node.TunnelStatus;
+import io.wgfabric.api.net.DnsUpstream;
+import io.wgfabric.api.node.NodeState;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.api.security.Token;
-import io.wgfabric.protocol.internal.wire.AgentlessDeviceMessages;
-import io.wgfabric.protocol.internal.wire.ApiResponses;
+import io.wgfabric.core.internal.log.RaftRole;
+import io.wgfabric.manager.client.model.AddDeviceResponse;
+import io.wgfabric.manager.client.model.CreateTokenResponse;
+import io.wgfabric.manager.client.model.DnsNameInfo;
+import io.wgfabric.manager.client.model.DnsResponse;
+import io.wgfabric.manager.client.model.NodeInfo;
+import io.wgfabric.manager.client.model.PairInfo;
+import io.wgfabric.manager.client.model.PolicyResponse;
+import io.wgfabric.manager.client.model.ProbeResponse;
+import io.wgfabric.manager.client.model.StatusResponse;
+import io.wgfabric.manager.internal.rest.messages.ApiResponses;
+import io.wgfabric.manager.internal.rest.messages.CreateOperatorResponse;
+import io.wgfabric.manager.internal.rest.messages.SigningKeyInfo;
 import io.wgfabric.protocol.internal.wire.CertificateResponse;
-import io.wgfabric.protocol.internal.wire.CreateOperatorResponse;
 import io.wgfabric.protocol.internal.wire.HeartbeatResponse;
 import io.wgfabric.protocol.internal.wire.JoinResponse;
-import io.wgfabric.protocol.internal.wire.NodeInfo;
 import io.wgfabric.protocol.internal.wire.PresharedKeyResponse;
-import io.wgfabric.protocol.internal.wire.ProbeMessages;
-import io.wgfabric.protocol.internal.wire.RaftRole;
-import io.wgfabric.protocol.internal.wire.SigningKeyInfo;
-import io.wgfabric.protocol.internal.wire.StatusResponse;
-import io.wgfabric.protocol.internal.wire.TokenInfo;
 import java.util.Map;
 
 /** Names the schemas. They become classes in generated clients, so changing a name breaks client code. */
@@ -31,32 +35,32 @@ final class SchemaNames {
     private static final Map<Class<?>, String> RENAMED = Map.ofEntries(
             entry(Actor.Kind.class, "ActorKind"),
             entry(AddressStatus.State.class, "AddressState"),
-            entry(AgentlessDeviceMessages.AddDeviceResponse.class, "AddedDevice"),
-            entry(ApiResponses.DnsNameInfo.class, "DnsRecord"),
-            entry(ApiResponses.DnsResponse.class, "DnsSettings"),
+            entry(AddDeviceResponse.class, "AddedDevice"),
+            entry(DnsNameInfo.class, "DnsRecord"),
+            entry(DnsResponse.class, "DnsSettings"),
             entry(ApiResponses.IdentityProviderInfo.class, "SignInProvider"),
             entry(ApiResponses.IdentityProviderResponse.class, "IdentityProviderStatus"),
             entry(ApiResponses.MeshResponse.class, "MeshSettings"),
-            entry(ApiResponses.PairInfo.class, "Tunnel"),
-            entry(ApiResponses.PolicyResponse.class, "PolicyStatus"),
+            entry(PairInfo.class, "Tunnel"),
+            entry(PolicyResponse.class, "PolicyStatus"),
             entry(ApiResponses.SetTimeResponse.class, "TimeCorrection"),
             entry(CertificateResponse.class, "RenewedCertificate"),
             entry(CreateOperatorResponse.class, "CreatedOperator"),
             entry(DnsRecord.Type.class, "DnsRecordType"),
-            entry(DnsSettings.Upstream.class, "DnsUpstream"),
+            entry(DnsUpstream.class, "DnsUpstream"),
             entry(HeartbeatResponse.class, "HeartbeatResult"),
             entry(JoinResponse.class, "JoinResult"),
             entry(KeyRotation.Phase.class, "KeyRotationPhase"),
-            entry(Node.State.class, "NodeState"),
+            entry(NodeState.class, "NodeState"),
             entry(NodeInfo.Status.class, "NodeStatus"),
             entry(PresharedKeyResponse.class, "PresharedKeys"),
-            entry(ProbeMessages.ProbeResponse.class, "ProbeOutcome"),
+            entry(ProbeResponse.class, "ProbeOutcome"),
             entry(RaftRole.class, "RaftRole"),
             entry(SigningKeyInfo.State.class, "SigningKeyState"),
             entry(StatusResponse.class, "ClusterStatus"),
             entry(StatusResponse.RaftInfo.class, "RaftStatus"),
             entry(Token.State.class, "TokenState"),
-            entry(TokenInfo.CreateTokenResponse.class, "CreatedToken"),
+            entry(CreateTokenResponse.class, "CreatedToken"),
             entry(TunnelStatus.Transport.class, "RelayTransport"));
 
     private SchemaNames() {}

@@ -1,0 +1,44 @@
+package io.wgfabric.api;
+
+import java.util.Locale;
+
+/**
+ * The error types of the REST API (RFC 9457 problem types). State machine rejections use {@link
+ * io.wgfabric.api.CommandRejection.Reason} instead. Clients match on the {@link #slug}, so it must never change.
+ */
+public enum ApiProblemType {
+    NODE_REMOVED,
+    /** The node awaits an operator's approval. */
+    NODE_PENDING,
+    NODE_QUARANTINED,
+    /** Two hosts claim the same node identity. */
+    NODE_IN_TWO_PLACES,
+    CERTIFICATE_EXPIRED,
+    UNAUTHENTICATED,
+    /** A browser session was used in a cross-site request. */
+    CROSS_SITE,
+    /** The identity provider did not return a usable response. */
+    PROVIDER_FAILED,
+    RATE_LIMITED,
+    OVERLOADED,
+    UNAVAILABLE,
+    NO_MAJORITY,
+    /** The request may have taken effect; retry it with the same request ID. */
+    OUTCOME_UNKNOWN,
+    /** The request was rejected because it would leave too few managers for a Raft quorum. */
+    QUORUM_AT_RISK,
+    NOT_FOUND,
+    METHOD_NOT_ALLOWED,
+    TOO_SLOW,
+    TOO_LARGE,
+    URI_TOO_LONG,
+    HEADERS_TOO_LARGE,
+    INTERNAL;
+
+    private final String slug = name().toLowerCase(Locale.ROOT).replace('_', '-');
+
+    /** Returns the last segment of the problem type, such as {@code node-removed}. */
+    public String slug() {
+        return slug;
+    }
+}

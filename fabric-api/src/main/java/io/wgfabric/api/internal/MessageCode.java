@@ -1,0 +1,406 @@
+package io.wgfabric.api.internal;
+
+import io.wgfabric.api.common.Message;
+import java.util.Arrays;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/**
+ * The catalog of the {@linkplain Message messages} in the replicated state.
+ *
+ * <p>The state stores only a message's code and arguments, so its wording can change in any release. The name of a
+ * constant and the order of its arguments are a stored format: changing either, or using another code for the same
+ * outcome, needs a new feature level.
+ */
+public enum MessageCode {
+    // General
+    EMPTY(""),
+    TEXT("%s"),
+    NONE("none"),
+    NEVER("never"),
+    UNLIMITED("unlimited"),
+
+    // Names
+    NAME_RESERVED("the name %s is reserved because it is a special host name, a number or a node ID; choose"
+            + " another (for a joining node, with --name)"),
+    NAME_NOT_APPROVED("a name that a node chose for itself must be approved first (an ephemeral node needs 'fabric"
+            + " token create --name' instead); check each node with 'fabric node show', then remove it or run:"
+            + " fabric node approve %s"),
+    HINT_IMPORT_UNDER_OTHER_NAME("import the device under another name, then use 'fabric node rename'"),
+    NAME_PROTECTED("the name %s is protected because the cluster's configuration refers to it; %s"),
+    HINT_ASK_FOR_NAMED_TOKEN(
+            "choose another name, or ask for a token for this one: fabric token create --role %s --name %s"),
+
+    // Access policy
+    POLICY_TOO_MANY_RULES("a policy can have at most %s rules and %s tests; use groups and tags to combine them"),
+    POLICY_GROUP_NAME_INVALID("invalid group name '%s': use a-z, 0-9, _ and -, and start with a letter"),
+    POLICY_GROUP_NESTED("group %s contains another group; list that group's members instead"),
+    POLICY_GROUP_UNDEFINED("group %s is not defined in this policy; write node:%s for a node, or tag:%s for a tag"),
+    POLICY_RULE_INCOMPLETE("a rule must have a source and a destination; use * for all nodes"),
+    POLICY_INTERNET_AS_SOURCE(
+            "'internet' cannot be the source of a rule, because the overlay network accepts no connections"
+                    + " from the internet"),
+    POLICY_TOO_MANY_SELECTORS(
+            "after expanding groups, this policy lists %s nodes, tags and subnets, but the limit is %s; use"
+                    + " tags for large groups"),
+    POLICY_TEST_EMPTY("test %s checks nothing; list ports under 'allow' or 'deny', and do not use an empty group"),
+    POLICY_MERGE_CONFIRMED("%s; confirmed that tenants may be merged"),
+    POLICY_ABSENT("no policy: all traffic is allowed"),
+    POLICY_SET("version %s, %s"),
+    POLICY_RULE_COUNT("%s rules"),
+
+    // Addresses
+    SUBNET_NOT_ROUTABLE("%s is not a routable subnet"),
+    POOL_LIMIT_REACHED("the cluster has reached its limit of %s address pools"),
+    POOL_OVERLAPS_METADATA("%s overlaps the cloud metadata range %s; choose another pool"),
+    POOL_OVERLAPS_ROUTE("%s overlaps the approved subnet route %s"),
+    POOL_ADDED("the cluster has %s pools"),
+    POOL_NOT_FOUND("%s is not an address pool; see 'fabric ipam list'"),
+    POOL_IN_USE("cannot remove pool %s: %s"),
+    POOL_IS_LAST("cannot remove the last pool; add another one first"),
+    POOL_REMOVED("remaining pools %s"),
+    POOL_USED_BY_DEVICE("device %s has an address in it; remove the device first"),
+    POOL_USED_BY_NODE("node %s has an address in it; remove the node first"),
+    POOL_USED_BY_HUB("hub %s advertises no other pool; run 'fabric peer advertise-routes hub' on it"),
+    POOL_USED_BY_RESERVATION("address %s is reserved; release it with 'fabric ipam release %s'"),
+    POOL_USED_BY_GATEWAYS("devices reach the gateways at %s; remove all devices first"),
+    ADDRESS_HELD_BY_TOKEN("address %s is reserved for token %s; revoke the token first"),
+    POOL_COUNT_INVALID("a cluster has 1 to %s address pools"),
+    POOL_NOT_PRIVATE(
+            "pool %s is not private; choose one of 10.0.0.0/8, 172.16.0.0/12, 192.168.0.0/16 or 100.64.0.0/10"),
+    POOL_SIZE_INVALID("pool %s must be between a /%s and a /%s"),
+    POOL_NOT_UNIQUE_LOCAL("pool %s must be a unique local prefix of fd00::/8, between a /%s and a /%s"),
+    POOLS_OVERLAP("pools %s and %s overlap"),
+    ADDRESS_RESERVED_FOR_OTHER_NODE(
+            "address %s is reserved for node %s; release it first with 'fabric ipam release %s'"),
+    ADDRESS_IN_USE("address %s belongs to node %s; choose another"),
+    NODE_HAS_RESERVATION("address %s is already reserved for node %s; release it first with 'fabric ipam release %s'"),
+    RESERVATION_LIMIT_REACHED("the cluster has reached its limit of %s reserved addresses"),
+    ADDRESS_RESERVED("for node %s"),
+    RELEASE_BLOCKED_BY_GATEWAYS("cannot release address %s: agentless devices use it to reach the cluster"),
+    RESERVATION_RELEASED("it was reserved for node %s"),
+    RELEASE_BLOCKED_BY_NODE("address %s belongs to node %s; remove the node to free it"),
+    RELEASE_BLOCKED_BY_TOKEN("address %s is reserved for token %s; revoke the token to free it"),
+    ADDRESS_NOT_RESERVED("cannot release address %s: it is not reserved; see 'fabric ipam list'"),
+    COOL_DOWN_SKIPPED("skipped the cool-down until %s"),
+    ADDRESS_NOT_ASSIGNABLE("address %s is the network or broadcast address of its pool; choose another"),
+    ADDRESS_OUTSIDE_POOLS("address %s is not in any address pool; see 'fabric ipam list'"),
+    ADDRESS_UNAVAILABLE_RESERVED("address %s is reserved for node %s; choose another"),
+    ADDRESS_UNAVAILABLE_HELD("address %s is reserved for token %s until %s; choose another"),
+    ADDRESS_IN_COOL_DOWN("address %s was recently released and cannot be reused until %s; choose another"),
+
+    // Devices and gateways
+    GATEWAYS_SET("%s at %s, key %s%s"),
+    GATEWAY_LIMIT_REACHED(
+            "a cluster can have at most %s gateways (nodes that agentless devices, such as phones, connect to)"),
+    GATEWAYS_CHANGED_CONCURRENTLY("another request changed the settings for agentless devices; retry this request"),
+    GATEWAY_KEY_IN_USE(
+            "importing a WireGuard server would disconnect the existing agentless devices; remove them first"),
+    GATEWAY_NOT_HUB("agentless devices, such as phones, can connect only through a hub (a node that relays traffic);"
+            + " run 'fabric node hub %s' first"),
+    GATEWAY_PORT_CONFLICT("devices need UDP port %s, which node %s uses for its own tunnels; run 'fabric peer set-port"
+            + " PORT' on that node with a free port"),
+    GATEWAY_CHANGE_NEEDS_FORCE("%s. To proceed anyway, run 'fabric device gateways %s --port %s --force'"),
+    SEALING_KEY_OUTDATED("the key that encrypts the cluster's secrets was just rotated; retry the request"),
+    SEALED_KEY_LENGTH_INVALID("an encrypted WireGuard key must be 1 to %s bytes long"),
+    GATEWAY_ADDRESSES_EXHAUSTED("no address is free for the gateways; add a pool with 'fabric ipam add-pool CIDR'"),
+    DEVICE_ADDED("name %s, addresses %s%s"),
+    DEVICE_ADDED_WITH_ROUTES("%s, routes %s"),
+    DEVICE_OPTIONS_NEED_OPERATOR(
+            "choosing an agentless device's routes or addresses requires an operator credential, not a join token"),
+    GATEWAY_MISSING("the cluster has no gateway node for WireGuard clients to connect to; set one with 'fabric"
+            + " device gateways NODE'"),
+    DEVICE_KEY_TAKEN("the cluster already uses the given public key; specify the device's own public key"),
+    DEVICE_NAME_TAKEN("the name %s is in use; choose another, or remove its owner first"),
+    DEVICE_LIMIT_REACHED("the cluster has reached its limit of %s agentless devices (plain WireGuard clients)"),
+    DEVICE_TTL_INVALID("a device's lifetime must be between 1 second and %s days"),
+    DEVICE_REJECTED("%s: %s"),
+    GATEWAY_NOT_ACTIVE("the selected node is not an active gateway for agentless devices"),
+    DEVICES_MOVED("took over %s devices"),
+    DEVICES_USE_PORT("the existing devices connect to port %s"),
+    DEVICES_USE_ADDRESSES("the existing devices use the gateway addresses %s"),
+    DEVICES_LOSE_GATEWAY("the existing devices would have no gateway; add another one first"),
+    DEVICES_LOSE_INTERNET(
+            "devices would lose internet access through %s, which is not an exit node; advertise and approve"
+                    + " %s on it first"),
+    DEVICES_LOSE_IPV6("devices would lose IPv6 through %s; enable IPv6 on its host first"),
+    DEVICES_USE_ENDPOINT("the existing devices connect to %s, and lose access if that still leads to %s"),
+    DEVICE_USES_GATEWAY("device %s connects through %s"),
+    IMPORT_REPLACES_GATEWAY_KEY(
+            "the gateways can have only one key, so the import would disconnect the existing devices; remove"
+                    + " them first, and add them again afterward"),
+    SERVER_IMPORTED("%s at %s, key %s, pools %s, routes %s, %s devices"),
+    SUFFIX_DEVICES_IMPORTED(", %s devices imported"),
+
+    // The cluster
+    CLUSTER_EXISTS("cluster %s is already initialized; start it with 'fabric server run'"),
+    CLUSTER_CREATED("pools %s"),
+    RECOVERY_EPOCH_INVALID("cannot recover the cluster from epoch %s to %s: a recovery must increase the epoch by 1"),
+    RECOVERY_NEEDS_ACTIVE_MANAGER("node %s is not an active manager; run the recovery on an active manager"),
+    REMOVED_BY_RECOVERY("this manager was removed during disaster recovery of the cluster: %s"),
+    CLUSTER_RECOVERED("epoch %s, removed managers %s: %s"),
+    TIME_UNKNOWN("cannot reset the cluster time until the managers have compared their clocks; retry shortly"),
+    SUFFIX_RELEASED_EARLY("; nodes released from quarantine too early: %s"),
+    TIME_SET("from %s to %s%s"),
+    TOO_MANY_REQUESTS("the cluster is handling too many requests; retry in a minute"),
+    REQUEST_ID_REUSED("this request ID was already used for a different request; use a new ID"),
+    LEVEL_NOT_RAISED_YET(
+            "this request needs feature level %s, but the cluster is still upgrading from level %s; retry shortly"),
+    LEVEL_NEEDS_UPGRADE(
+            "this request requires feature level %s, but the cluster is at %s; upgrade the software on these"
+                    + " managers: %s"),
+    MANAGER_TOO_OLD(
+            "the cluster uses feature level %s, but this manager supports only level %s; install a newer version"),
+    LEVEL_ALREADY_REACHED("the requested feature level is already enabled in this cluster"),
+    LEVEL_BLOCKED_BY_MANAGERS("upgrade the managers %s first"),
+    LEVEL_RAISED("from level %s"),
+    CLUSTER_MISSING("there is no cluster yet: fabric server init"),
+    MANAGER_NEEDS_ADMIN("only an admin can admit managers, because managers hold the cluster's keys"),
+    PERMISSION_DENIED("permission denied: this credential is not allowed to perform this operation"),
+    REQUESTS_REJECTED("rejected %s times: %s"),
+
+    // DNS
+    DNS_DOMAIN_INVALID("invalid domain: expected a name such as fabric.internal, of at most 128 characters"),
+    DNS_RECORD_NOT_FOUND("DNS record %s not found; see 'fabric dns list'"),
+    DNS_TARGET_NOT_FOUND("no node named %s exists; see 'fabric node list'"),
+    DNS_RECORD_LIMIT_REACHED("the cluster has reached its limit of %s DNS records"),
+    DNS_RECORDS_TOO_LONG("the DNS records would exceed %s characters in total; remove some with 'fabric dns remove'"),
+    DNS_CHANGED("added %s, removed %s%s"),
+    DNS_UPSTREAM_LIMIT_REACHED(
+            "the cluster has reached its limit of %s private domains (domains with their own DNS servers);"
+                    + " see 'fabric dns list'"),
+    DNS_UPSTREAM_SET("%s at %s"),
+    DNS_NAME_BELONGS_TO_NODE("the name %s belongs to node %s"),
+    SUFFIX_DOMAIN(", domain %s"),
+
+    // Nodes
+    NODE_JOINED("name %s, role %s, addresses %s%s%s"),
+    SUFFIX_PENDING_APPROVAL(", pending approval"),
+    JOINED("joined"),
+    PENDING_WITH_PROTECTED_NAME("pending approval; a policy, reservation or DNS record refers to its name"),
+    PENDING("pending approval"),
+    JOIN_NEEDS_TOKEN("a join token is required; create one with 'fabric token create'"),
+    JOIN_TOKEN_MISMATCH("the token in the request differs from the token used to authenticate"),
+    JOIN_SERVICES_INVALID("a manager must specify its API and Raft addresses, and other nodes must omit them"),
+    MANAGER_LIMIT_REACHED("the cluster has reached its limit of %s managers; remove one first"),
+    NODE_EXISTS("this node is already a member of the cluster"),
+    KEY_BELONGS_TO_NODE("this WireGuard key belongs to node %s; each node must generate its own keys"),
+    NODE_LIMIT_REACHED("the cluster has reached its limit of %s nodes"),
+    ADDRESSES_EXHAUSTED("no %s address is free%s; add a pool with 'fabric ipam add-pool CIDR', or remove nodes"),
+    NODE_NOT_FOUND("node %s not found; see 'fabric node list'"),
+    APPROVAL_OF_QUARANTINED_NODE("node %s is quarantined, not pending approval; use 'fabric node release'"),
+    NODE_NOT_PENDING("node %s is not pending approval"),
+    APPROVED("approved"),
+    NODE_NAME("name %s"),
+    NODE_SERVICES_INVALID("API and Raft addresses are required for a manager and not allowed for a peer"),
+    NODE_PORT_USED_BY_DEVICES("gateway %s listens for devices on port %s; choose another with 'fabric peer set-port'"),
+    ENDPOINTS_UPDATED("endpoints %s"),
+    NODE_NEEDS_IPV6("node %s has no IPv4 address; enable IPv6 on its host"),
+    USABLE_ADDRESSES_CHANGED("usable addresses %s"),
+    LAST_MANAGER_REMOVAL("the last manager cannot be removed; add another one first"),
+    NODE_REMOVED("name %s: %s"),
+    RENEWAL_OF_MANAGER("manager %s renews its own certificate when it starts; start it with 'fabric server run'"),
+    RENEWAL_OF_PENDING_NODE("node %s is pending approval; approve it with 'fabric node approve'"),
+    RENEWAL_OF_QUARANTINED_NODE("node %s is quarantined; release it with 'fabric node release'"),
+    RENEWED("renewed"),
+    NODE_NOT_DEVICE("%s is not a device; see 'fabric device list'"),
+    DEVICE_EXPIRED("device %s has expired; add it again"),
+    DEVICE_RENEWED("name %s, expires %s"),
+    NODE_NAME_UNCHANGED("already named %s"),
+    RENAME_BLOCKED_BY_RESERVATION(
+            "cannot rename the node: address %s is reserved for a future node named %s; release it first"
+                    + " with 'fabric ipam release %s'"),
+    NODE_RENAMED("from %s to %s"),
+    NAME_LOOKS_LIKE_ID("the name %s has the format of a node ID; choose another"),
+    NAME_RESERVED_FOR_GATEWAYS("the name %s is reserved; choose another"),
+    NAME_USED_BY_DNS_RECORD("the name %s is used by a DNS record; remove it first with 'fabric dns remove %s'"),
+    NAME_USED_BY_NODE("the name %s belongs to node %s; choose another with --name, or remove that node first"),
+    TAGS_CHANGED("tags changed from %s to %s"),
+    REASON_TOO_LONG("the reason must be at most %s characters long"),
+    SUFFIX_TOKEN(", token %s"),
+    SUFFIX_BEFORE(" before %s"),
+
+    // Quarantine
+    QUARANTINE_EXPIRED("quarantine expired"),
+    QUARANTINE_DURATION_INVALID("the quarantine duration must be between 1 second and %s days"),
+    QUARANTINE_OF_PENDING_NODE("node %s is pending approval and cannot be quarantined; remove it instead"),
+    NODE_ALREADY_QUARANTINED("node %s is already quarantined: %s"),
+    LAST_MANAGER_QUARANTINE("the last manager cannot be quarantined; add another one first"),
+    QUARANTINED_UNTIL("%s; until %s"),
+    NODES_QUARANTINED("quarantined %s nodes%s"),
+    SUFFIX_LAST_MANAGER_SKIPPED(", but not the last manager"),
+    RELEASE_OF_PENDING_NODE("node %s is pending approval, not quarantined; use 'fabric node approve'"),
+    NODE_NOT_QUARANTINED("node %s is not quarantined"),
+    RELEASED("released"),
+    QUARANTINE_NOT_EXPIRED("node %s has no quarantine that expired at %s"),
+    QUARANTINE_ENDED("quarantined for: %s"),
+    QUARANTINED_WITH_TOKEN("its token %s was revoked"),
+
+    // Keys
+    ROTATION_OF_DEVICE("cannot rotate the key of %s: it is an agentless device with a fixed configuration file; to"
+            + " replace the key, remove the device and add it again"),
+    ROTATION_OF_PENDING_NODE("node %s is pending approval; approve it first"),
+    ROTATION_OF_QUARANTINED_NODE("node %s is quarantined; release it first"),
+    ROTATION_IN_PROGRESS("node %s is already rotating its keys"),
+    ROTATION_STARTED("rotation started"),
+    KEY_IN_USE("this WireGuard key is already in use; each interface needs its own key"),
+    KEY_PUBLISHED("new key for interface %s: %s"),
+    ROTATION_ABORTED("aborted in phase %s%s"),
+    ROTATION_PHASE_ENDED("ended phase %s%s"),
+    SUFFIX_ROTATION_FINISHED(", rotation finished"),
+    ROTATION_NOT_IN_PROGRESS("node %s has no key rotation in progress; expected rotation phase %s"),
+    ROTATION_WRONG_PHASE("the key rotation of node %s is in phase %s, but the request expected phase %s"),
+    ALREADY_ENABLED("already enabled"),
+    ALREADY_DISABLED("already disabled"),
+    PSK_CHANGED_CONCURRENTLY("another request changed the pre-shared keys (now at version %s); retry this request"),
+    PSK_LENGTH_INVALID("the encrypted PSK secret must be 1 to %s bytes long"),
+    PSK_ENABLED("on, generation %s"),
+    PSK_DISABLED("off"),
+    SEALING_KEY_CHANGED_CONCURRENTLY(
+            "the key that encrypts the cluster's secrets was rotated to version %s by another request; retry"
+                    + " this request"),
+    SECRETS_CHANGED_CONCURRENTLY(
+            "cannot rotate the sealing key: the cluster's secrets do not match the request; retry"),
+    MANAGER_LACKS_ENCRYPTION_KEY("cannot rotate the sealing key until manager %s is upgraded"),
+    MANAGERS_CHANGED_CONCURRENTLY("the set of managers changed during the rotation; retry the request"),
+    SEALING_KEY_ROTATED("for %s managers"),
+    SIGNING_ROTATION_IN_PROGRESS(
+            "the rotation from key %s is still in progress; see 'fabric key list', and finish it with"
+                    + " 'fabric key retire'"),
+    SIGNING_ROTATIONS_CONFLICT(
+            "the CA and the netmap signing key cannot be rotated at the same time; see 'fabric key list'"),
+    SIGNING_KEY_LENGTH_INVALID("the public and private parts of a signing key must each be 1 to %s bytes long"),
+    SIGNING_CERTIFICATES_INVALID("a new CA key requires two certificates; other signing keys must have none"),
+    NETMAP_KEY_CHANGED_CONCURRENTLY("the netmap signing key was rotated concurrently; retry the request"),
+    SIGNING_KEY_PUBLISHED("published"),
+    SIGNING_KEY_ACTIVATED("activated"),
+    SIGNING_KEY_RETIRED("retired"),
+    SIGNING_KEY_RETIRED_WITH_TOKENS("retired the previous signing key and revoked %s join tokens"),
+    SIGNING_KEY_VERSIONS_MISMATCH(
+            "the request does not match the current signing key versions (active %s, oldest %s, newest %s);"
+                    + " see 'fabric key list'"),
+
+    // Operators and sign-in
+    OPERATOR_NAME_INVALID("an operator name must be 1 to %s printable characters without spaces"),
+    OPERATOR_ID_TAKEN("an operator credential with the same ID already exists; generate a new credential"),
+    OPERATOR_NAME_TAKEN("operator %s already exists; choose another name, or revoke that operator first"),
+    OPERATOR_LIMIT_REACHED("the cluster has reached its limit of %s operators; revoke one first"),
+    CLIENT_SECRET_MISSING(
+            "no client secret is stored for this issuer, CA and client; supply one, or omit clientAuthMethod"),
+    CLIENT_SECRET_LENGTH_INVALID("the encrypted client secret is empty or too long"),
+    PROVIDER_REMOVED("no provider"),
+    PROVIDER_SET("%s, roles %s"),
+    OPERATOR_NOT_FOUND("operator %s not found; see 'fabric operator list'"),
+    LAST_ADMIN("%s is the last admin; create another one first: fabric operator create NAME --role admin"),
+    OPERATOR_NAME_AND_ROLE("name %s, role %s"),
+
+    // Routes and hubs
+    ROUTE_DIVERTS_INTERNET("route %s would divert the internet traffic of every node; use an exit node instead"),
+    ROUTE_OVERLAPS_LOCAL_RANGE("route %s overlaps %s, which is local to each host; choose a subnet outside that range"),
+    ROUTE_NEEDS_ADMIN("only an admin can approve route %s, because it diverts the traffic to %s"),
+    DESTINATION_PUBLIC("public addresses"),
+    DESTINATION_METADATA("a cloud metadata service"),
+    TOPOLOGY_NEEDS_HUB("the hub-and-spoke topology needs at least one hub; choose one with 'fabric node hub'"),
+    TOPOLOGY_CANNOT_ISOLATE_TENANTS(
+            "the mesh topology cannot isolate tenants; remove the 'tenant:' rules from the access policy first"),
+    ROTATION_ON_DEMAND("on demand"),
+    MESH_SETTINGS_SET("topology %s, keys rotated %s"),
+    HUB_LACKS_ENDPOINT("node %s cannot be a hub because it advertises no endpoint"),
+    HUB_LACKS_CONSENT("node %s has not offered to be a hub; run 'fabric peer advertise-routes hub' on that node"),
+    HUB_ENABLED("hub role enabled"),
+    HUB_DISABLED("hub role disabled"),
+    HUB_BYPASSED("the agent on this hub is not responding, so nodes relay their traffic through other hubs"),
+    HUB_RESTORED("other nodes can relay traffic through this hub again"),
+    LAST_HUB("node %s is the last hub, and the hub topology requires one; add another hub first"),
+    ROUTES_ADVERTISED("advertises %s"),
+    ROUTE_LIMIT_REACHED("a node can advertise at most %s routes"),
+    ROUTE_DUPLICATED("the list of routes contains a duplicate"),
+    ROUTE_OVERLAPS_POOL("%s overlaps with the cluster's pool %s"),
+    DEVICE_AS_EXIT_NODE(
+            "an agentless device (a plain WireGuard client) cannot be an exit node; choose a node that runs the agent"),
+    ROUTE_IS_POOL("%s is the cluster's address pool, not a subnet route; to let %s relay cluster traffic, run"
+            + " 'fabric node hub %s'"),
+    ROUTE_NOT_ADVERTISED("node %s does not advertise %s; it advertises %s"),
+    ROUTES_APPROVED("routes %s"),
+    ROUTES_OVERLAP("route %s overlaps with route %s of node %s; if both lead to the same hosts, approve the new"
+            + " route with --standby; otherwise renumber one of the subnets"),
+    ROUTER_NOT_STANDBY("cannot fail over subnet %s to this node: it is not an approved standby router for that subnet"),
+    ROUTER_ACTIVATED("active router for %s"),
+    DESTINATION_DNS_SERVER("the DNS server of %s"),
+    DESTINATION_UNDERLAY("the underlay address of node %s"),
+    ROTATION_EVERY("every %s s"),
+
+    // Tenants
+    HINT_CONFIRM_MERGE("to confirm, use 'fabric policy set' or 'revert' with --merge-tenants"),
+    TENANT_RULE_REMOVED("this change would remove the rule that isolates %s; %s"),
+    MEMBER_CONNECTS_TENANTS("%s would connect tenants; a member can have only one 'tenant:' tag, and a hub none"),
+    RULE_CONNECTS_TENANTS("after this change, rule %s of the access policy would allow traffic between tenants; %s"),
+    HINT_RESTRICT_RULE("restrict that rule first"),
+    TENANT_EXISTS("the tenant already exists"),
+    TENANT_ADDED("policy %s"),
+
+    // Join tokens
+    TOKEN_EXPIRY_IN_PAST("the token's expiry time is in the past"),
+    TOKEN_ID_TAKEN("this token ID already exists; create a new token"),
+    TOKEN_LIMIT_REACHED("the cluster has reached its limit of %s tokens; revoke unused tokens first"),
+    TOKEN_CREATED("role %s, uses %s, expires %s%s"),
+    SUFFIX_APPROVAL_REQUIRED(", approval required"),
+    TOKEN_CREATED_FOR_NAME("%s, name %s"),
+    TAG_LIMIT_REACHED("a token or node can have at most %s tags"),
+    TAG_INVALID("a tag must be 1 to %s printable characters without spaces"),
+    TOKEN_START_INVALID("a token's start time must be between 1970 and 2200"),
+    TOKEN_TTL_INVALID("a token's TTL must be between 1 second and %s days"),
+    TOKEN_USES_INVALID("a token must allow 1 to %s uses, or unlimited uses"),
+    MANAGER_TOKEN_WITH_APPROVAL(
+            "a manager token cannot require approval, because a manager receives the cluster's secrets when"
+                    + " it joins; use a single-use token with a short TTL instead"),
+    DEVICE_TOKEN_EPHEMERAL("a device sends no heartbeats, so it cannot be ephemeral"),
+    TOKEN_GRACE_INVALID("an offline grace period requires an ephemeral token and a value from %s seconds to %s days"),
+    TOKEN_ADDRESS_NEEDS_SINGLE_USE("a token with a fixed address must be single-use; use --uses 1"),
+    TOKEN_NOT_FOUND("token %s not found; see 'fabric token list'"),
+    JOIN_TOKEN_NOT_FOUND("token %s not found in this cluster; ask an operator for a new one"),
+    TOKEN_REVOKED("token %s was revoked%s"),
+    TOKEN_EXPIRED("token %s expired at %s%s"),
+    TOKEN_USED_UP("token %s has reached its usage limit of %s%s"),
+    TOKEN_NOT_YET_VALID("token %s is not valid until %s"),
+    TOKEN_WRONG_ROLE("token %s is for role %s, not %s%s"),
+    SUFFIX_ASK_FOR_TOKEN("; ask for a new one: fabric token create --role %s");
+
+    private static final Map<String, MessageCode> BY_CODE =
+            Arrays.stream(values()).collect(Collectors.toMap(MessageCode::code, value -> value));
+
+    private final String code = name().toLowerCase(Locale.ROOT).replace('_', '-');
+    private final String template;
+
+    /** @param template the text, with {@code %s} for each argument; other placeholders would depend on the locale */
+    MessageCode(String template) {
+        this.template = template;
+    }
+
+    /** Returns the stored name, such as {@code node-not-found}. */
+    public String code() {
+        return code;
+    }
+
+    /**
+     * Creates a message with this code. An argument that is a message or a code is rendered when the result is read.
+     * Any other argument is converted to a string now, so it must not be prose that may be reworded.
+     */
+    public Message with(Object... arguments) {
+        return new Message(
+                code, Arrays.stream(arguments).map(MessageCode::toArgument).toList());
+    }
+
+    private static Object toArgument(Object value) {
+        if (value instanceof MessageCode nested) {
+            return nested.with();
+        }
+        return value instanceof Message ? value : String.valueOf(value);
+    }
+
+    public static Optional<String> templateOf(String code) {
+        return Optional.ofNullable(BY_CODE.get(code)).map(value -> value.template);
+    }
+}

@@ -1,0 +1,19 @@
+package io.wgfabric.api.internal;
+
+import io.wgfabric.api.common.TextEnum;
+import java.lang.annotation.Documented;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+
+/**
+ * Marks a string that holds the {@link TextEnum#text} of an enum constant. The OpenAPI document lists the values. The
+ * Java type is a string so that a client can read a value that a newer manager has added.
+ */
+@Documented
+@Retention(RetentionPolicy.RUNTIME)
+@Target(ElementType.TYPE_USE)
+public @interface TextOf {
+    Class<? extends TextEnum> value();
+}

@@ -1,0 +1,119 @@
+package io.wgfabric.api.internal;
+
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.TextEnum;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A node's report on its tunnel to one peer. Idle tunnels are not reported. The text form is compact because there are
+ * many: {@code NODE SECONDS} for a direct path, {@code NODE udp RELAY} or {@code NODE tls RELAY} for a relayed one,
+ * {@code NODE via HUB}, and {@code NODE -} if the peer is unreachable.
+ *
+ * @param other the peer
+ * @param handshakeSeconds the age of the latest handshake; null unless the path is direct
+ * @param via the relay or hub; null for other paths
+ * @param transport how the reporting node reaches the relay; null unless the path is relayed
+ */
+public record TunnelStatus(
+        NodeId other,
+        @Nullable Long handshakeSeconds,
+        @Nullable NodeId via,
+        @Nullable Transport transport) {
+    private static final String UNREACHABLE = "-";
+    private static final String VIA = "via";
+
+    /** The maximum handshake age that can be reported, in seconds (about 30 years). */
+    private static final long MAX_SECONDS = 1_000_000_000L;
+
+    private static final String FORMAT_ERROR =
+            "invalid tunnel report: expected 'PEER_ID SECONDS' (time since the last handshake),"
+                    + " 'PEER_ID -' (unreachable), 'PEER_ID udp|tls RELAY_ID' or 'PEER_ID via HUB_ID'";
+
+    /** The protocol between a node and a relay. */
+    public enum Transport implements TextEnum {
+        UDP,
+        TLS
+    }
+
+    public TunnelStatus {
+        Objects.requireNonNull(other);
+        if (via == null ? transport != null : handshakeSeconds != null) {
+            throw new IllegalArgumentException(FORMAT_ERROR);
+        }
+        if (handshakeSeconds != null && (handshakeSeconds < 0 || handshakeSeconds > MAX_SECONDS)) {
+            throw new IllegalArgumentException(
+                    "the time since the last WireGuard handshake must be 0 to " + MAX_SECONDS + " seconds");
+        }
+        if (other.equals(via) && transport == null) {
+            throw new IllegalArgumentException("a peer cannot be its own hub");
+        }
+    }
+
+    /** Returns the report for a direct tunnel. The handshake age is capped; without one, the peer is unreachable. */
+    public static TunnelStatus direct(NodeId other, @Nullable Long handshakeSeconds) {
+        return new TunnelStatus(
+                other, handshakeSeconds == null ? null : Math.min(handshakeSeconds, MAX_SECONDS), null, null);
+    }
+
+    /** Returns the report for a relayed tunnel. A manager can be reached through its own relay. */
+    public static TunnelStatus relayed(NodeId other, NodeId relay, Transport transport) {
+        return new TunnelStatus(other, null, relay, transport);
+    }
+
+    public static TunnelStatus viaHub(NodeId other, NodeId hub) {
+        return new TunnelStatus(other, null, hub, null);
+    }
+
+    public static TunnelStatus unreachable(NodeId other) {
+        return new TunnelStatus(other, null, null, null);
+    }
+
+    /** Returns the kind of path, which is never {@link TunnelPath#IDLE}. */
+    public TunnelPath path() {
+        if (via != null) {
+            return transport == null ? TunnelPath.HUB : TunnelPath.RELAYED;
+        }
+        return handshakeSeconds == null ? TunnelPath.UNREACHABLE : TunnelPath.DIRECT;
+    }
+
+    /**
+     * Parses a tunnel report from its text form.
+     *
+     * @throws IllegalArgumentException if the text is not a valid tunnel report
+     */
+    public static TunnelStatus parse(String text) {
+        String[] fields = text.split(" ", -1);
+        if (fields.length != 2 && fields.length != 3) {
+            throw new IllegalArgumentException(FORMAT_ERROR);
+        }
+        NodeId other = new NodeId(fields[0]);
+        if (fields.length == 2) {
+            return fields[1].equals(UNREACHABLE)
+                    ? unreachable(other)
+                    : new TunnelStatus(other, seconds(fields[1]), null, null);
+        }
+        return switch (fields[1]) {
+            case VIA -> viaHub(other, new NodeId(fields[2]));
+            case "udp" -> relayed(other, new NodeId(fields[2]), Transport.UDP);
+            case "tls" -> relayed(other, new NodeId(fields[2]), Transport.TLS);
+            default -> throw new IllegalArgumentException(FORMAT_ERROR);
+        };
+    }
+
+    private static long seconds(String text) {
+        boolean digits = !text.isEmpty() && text.length() <= 10 && text.chars().allMatch(c -> c >= '0' && c <= '9');
+        if (!digits || (text.length() > 1 && text.startsWith("0"))) {
+            throw new IllegalArgumentException(FORMAT_ERROR);
+        }
+        return Long.parseLong(text);
+    }
+
+    @Override
+    public String toString() {
+        if (via != null) {
+            return other + " " + (transport == null ? VIA : transport.text()) + " " + via;
+        }
+        return other + " " + (handshakeSeconds == null ? UNREACHABLE : handshakeSeconds);
+    }
+}

@@ -1,0 +1,76 @@
+package io.wgfabric.api.internal.state;
+
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.net.DnsRecord;
+import io.wgfabric.api.net.DnsUpstream;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The DNS settings of a cluster: its domain, custom records and upstream servers. Immutable.
+ *
+ * @param domain the suffix of every name: lower case, at most 128 characters, without a leading or trailing dot
+ * @param records the custom records, in the order in which they were added
+ * @param upstreams the private domains whose queries are forwarded to their own DNS servers; may be null, in which case
+ *     {@link #upstreams()} is empty
+ */
+public record DnsSettings(
+        String domain, List<DnsRecord> records, @Nullable List<DnsUpstream> upstreams) {
+
+    private static final Pattern DOMAIN_PATTERN =
+            Pattern.compile("(?=.{1,128}$)[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)*");
+
+    /** The default settings, with the domain {@code fabric.internal}, whose TLD is reserved for private use. */
+    public static final DnsSettings DEFAULT = new DnsSettings("fabric.internal", List.of());
+
+    public DnsSettings {
+        requireDomain(domain);
+        records = List.copyOf(records);
+        // Normalize an empty list, so that equal settings have the same encoding.
+        upstreams = upstreams == null || upstreams.isEmpty() ? null : List.copyOf(upstreams);
+    }
+
+    public DnsSettings(String domain, List<DnsRecord> records) {
+        this(domain, records, null);
+    }
+
+    /** Throws {@link IllegalArgumentException} unless the text is a lowercase domain name. */
+    public static void requireDomain(String text) {
+        if (!DOMAIN_PATTERN.matcher(text).matches()) {
+            throw new IllegalArgumentException(
+                    MessageCode.DNS_DOMAIN_INVALID.with().toString());
+        }
+    }
+
+    /**
+     * Returns an error if names in a valid domain would be read as loopback names or addresses. The state machine
+     * rejects such a domain.
+     */
+    public static Optional<Message> reservedDomainError(String domain) {
+        NodeName topLevel = new NodeName(domain.substring(domain.lastIndexOf('.') + 1));
+        // Many routers serve their LAN's names under "localdomain".
+        return topLevel.isReserved() && !topLevel.text().equals("localdomain")
+                ? Optional.of(topLevel.reservedError())
+                : Optional.empty();
+    }
+
+    @Override
+    public List<DnsUpstream> upstreams() {
+        return upstreams == null ? List.of() : upstreams;
+    }
+
+    /** Returns a copy with the given DNS servers for a private domain. An empty server list removes the domain. */
+    public DnsSettings withUpstream(DnsUpstream upstream) {
+        Stream<DnsUpstream> others =
+                upstreams().stream().filter(entry -> !entry.domain().equals(upstream.domain()));
+        List<DnsUpstream> updated = Stream.concat(others, Stream.of(upstream))
+                .filter(entry -> !entry.servers().isEmpty())
+                .toList();
+        return new DnsSettings(domain, records, updated);
+    }
+}

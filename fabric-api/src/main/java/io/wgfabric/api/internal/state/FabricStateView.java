@@ -1,0 +1,124 @@
+package io.wgfabric.api.internal.state;
+
+import io.wgfabric.api.AuditEntry;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.AddressStatus;
+import io.wgfabric.api.net.PoolUsage;
+import io.wgfabric.api.net.Prefix;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
+
+/** An immutable, consistent copy of the cluster's replicated state at one revision. */
+public interface FabricStateView {
+
+    Revision revision();
+
+    /** Returns the latest timestamp of any applied command. The replicated state has no other clock. */
+    Instant time();
+
+    /** Returns the cluster's identity and settings. Empty before bootstrap. */
+    Optional<Cluster> cluster();
+
+    /** Returns the version of this state. The epoch is 0 before bootstrap. */
+    default StateVersion stateVersion() {
+        return new StateVersion(cluster().map(Cluster::epoch).orElse(0L), revision());
+    }
+
+    /** Returns all nodes, ordered by ID. */
+    Collection<Node> nodes();
+
+    /** Returns the managers, ordered by ID. Like {@link #routers}, this uses an index and does not scan all nodes. */
+    Collection<Node> managers();
+
+    /** Returns the managers, hubs and subnet routers ({@link Node#isRouter}), ordered by ID. */
+    Collection<Node> routers();
+
+    Optional<Node> node(NodeId id);
+
+    Optional<Node> node(NodeName name);
+
+    /** Returns the node to which the given overlay address is allocated, if any. */
+    Optional<Node> node(Address address);
+
+    /** Returns the usage of each address pool. Addresses are allocated from earlier pools in the list first. */
+    List<PoolUsage> pools();
+
+    /** Returns the usage of the address pool with exactly the given prefix, if there is one. */
+    default Optional<PoolUsage> pool(Prefix prefix) {
+        return pools().stream().filter(usage -> usage.pool().equals(prefix)).findFirst();
+    }
+
+    /** Returns the allocation status of an IP address. Empty if it is outside all address pools. */
+    Optional<AddressStatus> address(Address address);
+
+    /**
+     * Returns a page of overlay addresses in ascending order. It covers only addresses that have ever been allocated or
+     * reserved.
+     *
+     * @param after the exclusive lower bound; null for the first page
+     * @param limit the maximum number of results
+     */
+    List<AddressStatus> addresses(@Nullable Address after, int limit);
+
+    /**
+     * Returns whether the node is a manager that was removed from the cluster. Such a node can never be a manager
+     * again. Only the last {@code ClusterLimits.MAX_REMOVED_MANAGERS} are tracked.
+     */
+    boolean isRemovedManager(NodeId id);
+
+    /**
+     * Returns the tombstones of recently removed nodes, oldest first. At most {@code ClusterLimits.MAX_TOMBSTONES} are
+     * retained, each for {@code ClusterLimits.TOMBSTONE_RETENTION}.
+     */
+    List<RemovedNode> removedNodes();
+
+    Optional<RemovedNode> removedNode(NodeId id);
+
+    /** Returns all join tokens, ordered by ID. */
+    Collection<Token> tokens();
+
+    Optional<Token> token(TokenId id);
+
+    /** Returns the named cluster public key, as a DER-encoded X.509 SubjectPublicKeyInfo or certificate. */
+    Optional<Bytes> publicKey(String name);
+
+    /** Returns the named cluster secret in encrypted form. Only a manager can decrypt it. */
+    Optional<Bytes> sealedSecret(String name);
+
+    /** Returns all encrypted cluster secrets, keyed by name. */
+    SortedMap<String, Bytes> sealedSecrets();
+
+    /** Returns the state of the sealing key, which encrypts the cluster's secrets. */
+    SealingKeyState sealingKeyState();
+
+    /** Returns the versions (generations) of a signing key that are currently trusted. */
+    SigningKeyVersions signingKeyGenerations(SigningKeyType key);
+
+    Optional<Operator> operator(OperatorId id);
+
+    /** Returns all API credentials (operators), ordered by ID. */
+    Collection<Operator> operators();
+
+    /** Returns the last {@code ClusterLimits.MAX_AUDIT_ENTRIES} administrative commands and joins, oldest first. */
+    List<AuditEntry> audit();
+
+    /**
+     * Returns the audit log of non-administrative changes, oldest first. These changes are automatic or made by nodes
+     * themselves. This log is a separate hash chain of {@code ClusterLimits.MAX_ROUTINE_AUDIT_ENTRIES} entries, so that
+     * a busy node cannot evict administrative entries.
+     */
+    List<AuditEntry> routineAudit();
+
+    /** Returns the SHA-256 of the entire state, for comparing managers. As expensive as taking a snapshot. */
+    Bytes digest();
+}

@@ -1,0 +1,160 @@
+package io.wgfabric.api.internal.state;
+
+import io.wgfabric.api.common.TextEnum;
+import io.wgfabric.api.security.AccessLevel;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The settings of the OpenID Connect provider through which users sign in. A user's groups at the provider determine
+ * the access level in the fabric. A client secret is not part of these settings; it is stored encrypted. Immutable.
+ *
+ * @param issuer the issuer URL, at most 256 characters; {@code https}, or {@code http} on a loopback address
+ * @param client the fabric's client ID at the provider
+ * @param scopes the scopes to request, which must include {@code openid}
+ * @param groupsClaim the ID token or UserInfo claim that lists the user's groups; dots select a nested claim
+ * @param roles the access level of each group; a user gets the highest level among their groups, and no access without
+ *     one
+ * @param recheck how often an account is revalidated, from 5 seconds to 1 hour; an account that is disabled at the
+ *     provider loses access within this time
+ * @param ca the PEM certificates that the provider's TLS certificate must chain to, at most 16 KiB; null for the Java
+ *     trust store
+ * @param clientAuthMethod how managers send the client secret; null for a public client (RFC 6749 section 2.1)
+ * @param authorizationParameters up to 16 additional parameters of a browser's authorization request; null for none
+ */
+public record IdentityProvider(
+        String issuer,
+        String client,
+        List<String> scopes,
+        String groupsClaim,
+        Map<String, AccessLevel> roles,
+        Duration recheck,
+        @Nullable String ca,
+        @Nullable ClientAuthMethod clientAuthMethod,
+        @Nullable Map<String, String> authorizationParameters) {
+    public static final int MAX_LENGTH = 256;
+    private static final int MAX_ITEMS = 100;
+    private static final Duration MIN_RECHECK = Duration.ofSeconds(5);
+    private static final Duration MAX_RECHECK = Duration.ofHours(1);
+    private static final Pattern SECURE_URL_PATTERN = Pattern.compile(
+            "(https://[A-Za-z0-9.:\\[\\]-]+|http://(127\\.0\\.0\\.1|localhost|\\[::1])(:[0-9]+)?)(/[!-~]*)?");
+
+    private static final int MAX_CA_LENGTH = 16 << 10;
+    private static final int MAX_PARAMETERS = 16;
+
+    /** The parameters on which the security of the authorization code flow depends. */
+    private static final Pattern RESERVED_PARAMETER = Pattern.compile(
+            "client_.*|code_challenge.*|nonce|redirect_uri|request|request_uri|response_.*|scope|state");
+
+    /** How a confidential client authenticates (OpenID Connect Core 1.0 section 9). */
+    public enum ClientAuthMethod implements TextEnum {
+        /** HTTP Basic authentication. */
+        CLIENT_SECRET_BASIC,
+        /** Parameters in the request body. */
+        CLIENT_SECRET_POST;
+
+        /** Returns the registered name, such as {@code client_secret_basic}. */
+        @Override
+        public String text() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+
+        /** Parses a registered name. Throws {@link IllegalArgumentException} for any other text. */
+        public static ClientAuthMethod parse(String text) {
+            return Stream.of(values())
+                    .filter(method -> method.text().equals(text))
+                    .findFirst()
+                    .orElseThrow(() -> new IllegalArgumentException(
+                            "clientAuthMethod must be client_secret_basic or client_secret_post"));
+        }
+    }
+
+    /**
+     * Creates provider settings.
+     *
+     * @throws IllegalArgumentException if a value is invalid, or there are more than 100 scopes and roles in total
+     */
+    public IdentityProvider {
+        scopes = List.copyOf(scopes);
+        roles = Collections.unmodifiableMap(new TreeMap<>(Map.copyOf(roles)));
+        if (issuer.length() > MAX_LENGTH || !isSecureUrl(issuer)) {
+            throw new IllegalArgumentException(
+                    "invalid issuer: expected an HTTPS URL such as https://id.example.net/realms/staff");
+        }
+        if (!scopes.contains("openid") || roles.isEmpty()) {
+            throw new IllegalArgumentException(
+                    "identity provider needs the openid scope and at least one group mapped to a role");
+        }
+        if (scopes.size() + roles.size() > MAX_ITEMS) {
+            throw new IllegalArgumentException(
+                    "identity provider has too many scopes and group mappings; the combined limit is " + MAX_ITEMS);
+        }
+        if (ca != null && ca.length() > MAX_CA_LENGTH) {
+            throw new IllegalArgumentException("the identity provider's CA certificates must be at most 16 KiB");
+        }
+        Map<String, String> parameters =
+                authorizationParameters == null ? Map.of() : Map.copyOf(authorizationParameters);
+        if (parameters.size() > MAX_PARAMETERS
+                || parameters.keySet().stream().anyMatch(RESERVED_PARAMETER.asMatchPredicate())) {
+            throw new IllegalArgumentException("authorizationParameters allows " + MAX_PARAMETERS
+                    + " entries, and none that managers set themselves, such as scope or redirect_uri");
+        }
+        authorizationParameters = parameters.isEmpty() ? null : Collections.unmodifiableMap(new TreeMap<>(parameters));
+        boolean printable = Stream.of(
+                        List.of(client, groupsClaim), scopes, roles.keySet(), parameters.keySet(), parameters.values())
+                .flatMap(Collection::stream)
+                .allMatch(value -> !value.isBlank()
+                        && value.length() <= MAX_LENGTH
+                        && value.chars().noneMatch(Character::isISOControl));
+        if (!printable) {
+            throw new IllegalArgumentException(
+                    "client ID, groups claim, scopes, parameters and group names must be 1 to " + MAX_LENGTH
+                            + " printable characters");
+        }
+        if (recheck.compareTo(MIN_RECHECK) < 0 || recheck.compareTo(MAX_RECHECK) > 0) {
+            throw new IllegalArgumentException(
+                    "the interval for revalidating user accounts with the identity provider (recheckSeconds)"
+                            + " must be between 5 seconds and 1 hour");
+        }
+    }
+
+    /** Creates the settings of a public client whose provider the Java trust store trusts. */
+    public IdentityProvider(
+            String issuer,
+            String client,
+            List<String> scopes,
+            String groupsClaim,
+            Map<String, AccessLevel> roles,
+            Duration recheck) {
+        this(issuer, client, scopes, groupsClaim, roles, recheck, null, null, null);
+    }
+
+    /** Returns whether other settings name the same client at the same provider, authenticated by the same CA. */
+    public boolean isSameClient(@Nullable IdentityProvider other) {
+        return other != null
+                && issuer.equals(other.issuer)
+                && client.equals(other.client)
+                && Objects.equals(ca, other.ca);
+    }
+
+    /** Returns whether a URL is safe from interception. It must use HTTPS, or HTTP on a loopback address. */
+    public static boolean isSecureUrl(String url) {
+        return SECURE_URL_PATTERN.matcher(url).matches();
+    }
+
+    /** Returns the highest access level granted to any of the groups, or empty if none of them has a role. */
+    public Optional<AccessLevel> accessLevelFor(Collection<String> groups) {
+        return groups.stream().map(roles::get).filter(Objects::nonNull).max(Comparator.naturalOrder());
+    }
+}

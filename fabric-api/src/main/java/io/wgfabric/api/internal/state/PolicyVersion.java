@@ -1,0 +1,17 @@
+package io.wgfabric.api.internal.state;
+
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.security.Actor;
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One version in the history of the access policy.
+ *
+ * @param number the version number, starting at 1
+ * @param since the state's time when this version was set
+ * @param by the actor that set it
+ * @param policy the policy; null if this version allows all traffic between nodes
+ */
+public record PolicyVersion(
+        int number, Instant since, Actor by, @Nullable AccessPolicy policy) {}

@@ -1,0 +1,139 @@
+package io.wgfabric.api.internal.state;
+
+import io.wgfabric.api.TokenInfo;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.TextEnum;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.net.Address;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.SortedSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The record of a join token in the replicated state. It contains no secret: the credential that a user holds is signed
+ * by the cluster and refers to this record by ID.
+ *
+ * @param notBefore the start of the validity period, inclusive
+ * @param expires the end of the validity period, exclusive
+ * @param uses the maximum number of joins; 0 for unlimited
+ * @param used the number of joins so far
+ * @param tags the tags given to each node that joins
+ * @param address the fixed address of the node that joins; null to allocate one
+ * @param revoked when the token was revoked, or null
+ * @param nodes the current members that joined with this token
+ * @param approval true if joining nodes need an operator's approval, otherwise null
+ * @param grace how long its ephemeral nodes can be offline; null for {@code ClusterLimits.DEFAULT_EPHEMERAL_GRACE}
+ * @param name the name that the joining node gets, whatever name it asks for; null to let the node choose
+ */
+public record Token(
+        TokenId id,
+        NodeRole role,
+        Instant created,
+        Instant notBefore,
+        Instant expires,
+        int uses,
+        int used,
+        SortedSet<String> tags,
+        @Nullable Address address,
+        boolean ephemeral,
+        @Nullable Instant revoked,
+        SortedSet<NodeId> nodes,
+        @Nullable Boolean approval,
+        @Nullable Duration grace,
+        @Nullable NodeName name) {
+
+    /** Whether a join token can be used now, and if not, why. */
+    public enum State implements TextEnum {
+        VALID,
+        NOT_YET_VALID,
+        EXPIRED,
+        USED_UP,
+        REVOKED
+    }
+
+    public boolean needsApproval() {
+        return Boolean.TRUE.equals(approval);
+    }
+
+    public State stateAt(Instant now) {
+        if (revoked != null) {
+            return State.REVOKED;
+        }
+        if (!now.isBefore(expires)) {
+            return State.EXPIRED;
+        }
+        if (uses > 0 && used >= uses) {
+            return State.USED_UP;
+        }
+        return now.isBefore(notBefore) ? State.NOT_YET_VALID : State.VALID;
+    }
+
+    public Token withUse(SortedSet<NodeId> newNodes) {
+        return new Token(
+                id, role, created, notBefore, expires, uses, used + 1, tags, address, ephemeral, revoked, newNodes,
+                approval, grace, name);
+    }
+
+    public Token withNodes(SortedSet<NodeId> newNodes) {
+        return new Token(
+                id, role, created, notBefore, expires, uses, used, tags, address, ephemeral, revoked, newNodes,
+                approval, grace, name);
+    }
+
+    public Token withRevoked(Instant revokedAt) {
+        return new Token(
+                id, role, created, notBefore, expires, uses, used, tags, address, ephemeral, revokedAt, nodes, approval,
+                grace, name);
+    }
+
+    /**
+     * Returns a copy in which timestamps later than {@code now} are moved back to {@code now}. The token keeps its
+     * lifetime, and an explicitly requested start time is preserved.
+     */
+    public Token clampTimesTo(Instant now) {
+        if (!created.isAfter(now)) {
+            return revoked != null && revoked.isAfter(now) ? withRevoked(now) : this;
+        }
+        Instant validFrom = notBefore.isAfter(created) ? notBefore : now.truncatedTo(ChronoUnit.SECONDS);
+        return new Token(
+                id,
+                role,
+                now,
+                validFrom,
+                validFrom.plus(Duration.between(notBefore, expires)),
+                uses,
+                used,
+                tags,
+                address,
+                ephemeral,
+                revoked == null ? null : now,
+                nodes,
+                approval,
+                grace,
+                name);
+    }
+
+    public TokenInfo toInfo(Instant now) {
+        return new TokenInfo(
+                id,
+                role.text(),
+                stateAt(now).text(),
+                created,
+                notBefore,
+                expires,
+                uses,
+                used,
+                tags,
+                address,
+                ephemeral,
+                revoked,
+                nodes,
+                needsApproval(),
+                grace == null ? null : grace.toSeconds(),
+                name);
+    }
+}

@@ -1,0 +1,37 @@
+package io.wgfabric.api.node;
+
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A device's WireGuard configuration, without its private key.
+ *
+ * @param id the node ID that was assigned to the device
+ * @param name the device's unique name, which is also its DNS label
+ * @param addresses the overlay addresses of the device's interface
+ * @param domain the cluster's DNS domain
+ * @param gateways the WireGuard peer that the device connects to
+ * @param presharedKey the secret 32-byte PSK of the tunnel; absent if it has none
+ * @param allowedIps the networks that the device routes through the tunnel
+ * @param warnings the approved subnets that are omitted or may cause a routing loop, one sentence each; absent if
+ *     there are none
+ */
+public record DeviceConfig(
+        NodeId id,
+        NodeName name,
+        List<Address> addresses,
+        String domain,
+        GatewaySettings gateways,
+        @Nullable Bytes presharedKey,
+        List<Prefix> allowedIps,
+        @Nullable List<String> warnings) {
+    @Override
+    public String toString() {
+        return "DeviceConfig[" + name + "]";
+    }
+}

@@ -1,0 +1,321 @@
+package io.wgfabric.core.internal.command;
+
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.IdentityProvider;
+import io.wgfabric.api.internal.state.MeshSettings;
+import io.wgfabric.api.internal.state.Operator;
+import io.wgfabric.api.internal.state.OperatorId;
+import io.wgfabric.api.internal.state.SigningKeyType;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.DnsName;
+import io.wgfabric.api.net.DnsRecord;
+import io.wgfabric.api.net.DnsUpstream;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.policy.AccessPolicy;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.SortedSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A request to change the replicated state, submitted with {@link Fabric#submit}. Commands are atomic, and every
+ * manager applies them in the same order with the same outcome.
+ *
+ * <p>Constructors throw {@link NullPointerException} for a null component unless it is marked nullable. The state
+ * machine never throws, so an incomplete command must not reach the log.
+ */
+public sealed interface Command {
+
+    /**
+     * Returns the lowest feature level at which every manager understands this command with these arguments. A cluster
+     * below that level rejects the command, because a manager halts on a command that it cannot read.
+     */
+    default int requiredFeatureLevel() {
+        return 1;
+    }
+
+    /**
+     * Revokes a join token so that no more nodes can join with it.
+     *
+     * @param cascade whether to also quarantine every node that joined with the token, except the last active manager
+     */
+    record RevokeToken(TokenId token, boolean cascade) implements Command {
+        public RevokeToken {
+            Objects.requireNonNull(token);
+        }
+    }
+
+    /**
+     * Permanently removes a node, at its own or an operator's request. Rejected for the last active manager.
+     *
+     * @param reason at most {@code ClusterLimits.MAX_REASON_LENGTH} characters
+     */
+    record RemoveNode(NodeId node, String reason) implements Command {
+        public RemoveNode {
+            Objects.requireNonNull(node);
+            Objects.requireNonNull(reason);
+        }
+    }
+
+    /**
+     * Quarantines a node, which removes it from every other node's WireGuard configuration. Replaces an existing
+     * quarantine that has an expiry. Rejected for a pending node and for the last active manager.
+     *
+     * @param reason at most {@code ClusterLimits.MAX_REASON_LENGTH} characters
+     * @param period how long the quarantine lasts, from 1 second to {@code ClusterLimits.MAX_QUARANTINE_DURATION},
+     *     counted from {@link FabricStateView#time}; null for no expiry
+     */
+    record QuarantineNode(
+            NodeId node, String reason, @Nullable Duration period) implements Command {
+        public QuarantineNode {
+            Objects.requireNonNull(node);
+            Objects.requireNonNull(reason);
+        }
+
+        /** Creates a command that quarantines a node until it is released. */
+        public QuarantineNode(NodeId node, String reason) {
+            this(node, reason, null);
+        }
+    }
+
+    record ReleaseNode(NodeId node) implements Command {
+        public ReleaseNode {
+            Objects.requireNonNull(node);
+        }
+    }
+
+    /**
+     * Starts a rotation of a node's WireGuard keys; see {@code KeyRotation}. Rejected for a device, an inactive node
+     * and a node that is already rotating.
+     */
+    record RotateNodeKey(NodeId node) implements Command {
+        public RotateNodeKey {
+            Objects.requireNonNull(node);
+        }
+    }
+
+    /**
+     * Adds an address pool. Existing nodes keep their addresses, and do not gain one when the first pool of an address
+     * family is added.
+     *
+     * @param pool a private IPv4 prefix (/8 to /30) or a prefix within {@code fd00::/8} (/48 to /120) that overlaps no
+     *     other pool or approved subnet route
+     */
+    record AddPool(Prefix pool) implements Command {
+        public AddPool {
+            Objects.requireNonNull(pool);
+        }
+    }
+
+    /**
+     * Removes an address pool in which no address is leased, reserved or held for a token. Cool-downs in it end. If the
+     * cluster has no devices, the gateways give up their shared address in the pool, and are reset if it was their
+     * last.
+     */
+    record RemovePool(Prefix pool) implements Command {
+        public RemovePool {
+            Objects.requireNonNull(pool);
+        }
+    }
+
+    /**
+     * Reserves an overlay address for the node with the given name, which need not have joined yet. A name can have one
+     * reservation per address family.
+     */
+    record ReserveAddress(Address address, NodeName name) implements Command {
+        public ReserveAddress {
+            Objects.requireNonNull(address);
+            Objects.requireNonNull(name);
+        }
+    }
+
+    /**
+     * Makes an IP address available for allocation. The address must be reserved, or recently released and not yet
+     * reusable.
+     */
+    record ReleaseAddress(Address address) implements Command {
+        public ReleaseAddress {
+            Objects.requireNonNull(address);
+        }
+    }
+
+    /**
+     * Adds an API account with a unique ID and name. Managers store only a hash of its secret, which the caller
+     * generates.
+     */
+    record CreateOperator(Operator operator) implements Command {
+        public CreateOperator {
+            Objects.requireNonNull(operator);
+        }
+    }
+
+    /** Deletes an operator, which invalidates its credential. Rejected for the last admin. */
+    record RevokeOperator(OperatorId operator) implements Command {
+        public RevokeOperator {
+            Objects.requireNonNull(operator);
+        }
+    }
+
+    /**
+     * Approves a node and its name. A pending node is added to the mesh. Policies, reservations and DNS records can refer
+     * to a name that a node chose for itself only after this command.
+     */
+    record ApproveNode(NodeId node) implements Command {
+        public ApproveNode {
+            Objects.requireNonNull(node);
+        }
+    }
+
+    /**
+     * Completes a signing key rotation. Signatures of the old key are no longer trusted afterwards. Retiring a token
+     * key or CA also revokes the join tokens that depend on it.
+     *
+     * @param generation the version number of the old key
+     */
+    record RetireSigningKey(SigningKeyType key, int generation) implements Command {
+        public RetireSigningKey {
+            Objects.requireNonNull(key);
+        }
+    }
+
+    /**
+     * Replaces the mesh settings. Rejected if the hub topology is requested and no active node is a hub, or if the full
+     * mesh is requested while tenants exist.
+     */
+    record SetMeshPolicy(MeshSettings policy) implements Command {
+        public SetMeshPolicy {
+            Objects.requireNonNull(policy);
+        }
+    }
+
+    /**
+     * Sets whether a node is a hub, which forwards traffic between other nodes. A node without a reachable endpoint
+     * cannot become a hub.
+     */
+    record SetHub(NodeId node, boolean hub) implements Command {
+        public SetHub {
+            Objects.requireNonNull(node);
+        }
+    }
+
+    /**
+     * Sets which of a node's advertised subnet routes are approved. Other nodes send traffic for those subnets through
+     * it. Routes that are not listed lose their approval.
+     *
+     * @param sameSite true if routes that overlap those of other nodes lead to the same site, otherwise null. This node
+     *     then becomes a standby for any route that another node actively serves
+     */
+    record ApproveRoutes(
+            NodeId node, List<Prefix> networks, @Nullable Boolean sameSite) implements Command {
+        public ApproveRoutes {
+            Objects.requireNonNull(node);
+            networks = List.copyOf(networks);
+            sameSite = Boolean.TRUE.equals(sameSite) ? sameSite : null;
+        }
+
+        /** Creates a command that approves a node's subnet routes. They must not overlap another node's routes. */
+        public ApproveRoutes(NodeId node, List<Prefix> networks) {
+            this(node, networks, null);
+        }
+    }
+
+    /**
+     * Corrects the cluster-wide clock that is used for expiry. It is set to match the managers' clocks and may move
+     * backward. Anything that a wrong clock dated in the future is moved to the present and keeps its duration.
+     */
+    record SetTime() implements Command {}
+
+    /**
+     * Allows a node to renew a long-expired certificate. Normal renewal would reject it. The certificate is treated as
+     * if it had just expired. The node keeps its name, addresses and keys.
+     */
+    record RenewNode(NodeId node) implements Command {
+        public RenewNode {
+            Objects.requireNonNull(node);
+        }
+    }
+
+    /**
+     * Sets when a device (a WireGuard client without an agent) is removed. Its configuration stays valid.
+     *
+     * @param ttl the lifetime from now on, from 1 second to {@code ClusterLimits.MAX_DEVICE_TTL}; null for no expiry
+     */
+    record RenewDevice(NodeId device, @Nullable Duration ttl) implements Command {
+        public RenewDevice {
+            Objects.requireNonNull(device);
+        }
+    }
+
+    /** Renames a node and moves its address reservations to the new name, which counts as approved. */
+    record RenameNode(NodeId node, NodeName name) implements Command {
+        public RenameNode {
+            Objects.requireNonNull(node);
+            Objects.requireNonNull(name);
+        }
+    }
+
+    /**
+     * Replaces the tags of a node.
+     *
+     * @param tags the complete new set: at most {@code ClusterLimits.MAX_TAGS} tags, each 1 to {@code
+     *     ClusterLimits.MAX_TAG_LENGTH} printable ASCII characters without spaces
+     */
+    record TagNode(NodeId node, SortedSet<String> tags) implements Command {
+        public TagNode {
+            Objects.requireNonNull(node);
+            Objects.requireNonNull(tags);
+        }
+    }
+
+    /**
+     * Replaces the access policy. A null policy allows all traffic between nodes.
+     *
+     * @param mergeTenants true to confirm a change that connects tenants or removes the rules of a tenant, otherwise
+     *     null
+     */
+    record SetPolicy(
+            @Nullable AccessPolicy policy, @Nullable Boolean mergeTenants) implements Command {
+        public SetPolicy {
+            mergeTenants = Boolean.TRUE.equals(mergeTenants) ? mergeTenants : null;
+        }
+
+        /** Creates a command that is rejected if it would merge tenants. */
+        public SetPolicy(@Nullable AccessPolicy policy) {
+            this(policy, null);
+        }
+    }
+
+    /**
+     * Changes the cluster's DNS domain and custom DNS records.
+     *
+     * @param domain the new domain; null to leave it unchanged
+     * @param add records to add; their names must not belong to a node
+     * @param remove names whose records are deleted, before any are added
+     */
+    record ChangeDns(@Nullable String domain, List<DnsRecord> add, List<DnsName> remove) implements Command {
+        public ChangeDns {
+            add = List.copyOf(add);
+            remove = List.copyOf(remove);
+        }
+    }
+
+    /** Sets the upstream DNS servers of a private domain. An empty server list removes the domain. */
+    record SetUpstream(DnsUpstream upstream) implements Command {
+        public SetUpstream {
+            Objects.requireNonNull(upstream);
+        }
+    }
+
+    /**
+     * Sets the OpenID Connect provider through which users sign in. Null disables sign-in and ends all sessions. A
+     * confidential client keeps its stored secret, and is rejected if it has none; set one through the REST API.
+     */
+    record SetIdentityProvider(@Nullable IdentityProvider provider) implements Command {}
+
+    /** A command that only the cluster itself submits. Applications must not create or implement these. */
+    non-sealed interface Internal extends Command {}
+}

@@ -1,0 +1,109 @@
+package io.wgfabric.core.internal.service;
+
+import io.wgfabric.api.CommandRejectedException;
+import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.Token;
+import io.wgfabric.api.node.ManagerEndpoints;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.EmbeddedFabric;
+import io.wgfabric.core.TokenIssuer;
+import io.wgfabric.core.internal.manager.ClusterKeyring;
+import io.wgfabric.core.internal.replica.FabricStateReplica;
+import io.wgfabric.core.internal.state.InternalCommand.CreateToken;
+import io.wgfabric.protocol.internal.crypto.JoinToken;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeSet;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/** Creates join tokens in the replicated state, and signs them with the token key. */
+public final class DefaultTokenIssuer implements TokenIssuer {
+    private static final long MAX_SECONDS = Duration.ofDays(10_000).toSeconds();
+
+    private final RequestExecutor requests;
+    private final ClusterKeyring keyring;
+
+    /** Creates an instance from a manager's components. Applications use {@link EmbeddedFabric#tokens} instead. */
+    public DefaultTokenIssuer(FabricStateReplica fabric, ClusterKeyring keyring) {
+        requests = new RequestExecutor(fabric);
+        this.keyring = keyring;
+    }
+
+    @Override
+    public CompletionStage<IssuedToken> issue(Actor actor, RequestId request, CreateTokenRequest spec) {
+        Objects.requireNonNull(actor, "actor");
+        Objects.requireNonNull(request, "request");
+        Objects.requireNonNull(spec, "spec");
+        TokenId id = DeterministicIdGenerator.token(keyring.cluster(), actor.id(), request);
+        return requests.write(actor, request, () -> toCommand(id, spec), view -> {
+            Token token = view.token(id).orElseThrow();
+            return new IssuedToken(token, sign(view, token));
+        });
+    }
+
+    private String sign(FabricStateView view, Token token) {
+        List<String> managers = view.managers().stream()
+                .filter(Node::isActive)
+                .map(Node::services)
+                .filter(Objects::nonNull)
+                .map(ManagerEndpoints::api)
+                .toList();
+        return keyring.tokens()
+                .sign(new JoinToken(
+                        keyring.cluster(),
+                        token.id(),
+                        token.role(),
+                        token.notBefore(),
+                        token.expires(),
+                        keyring.pin(),
+                        managers,
+                        view.cluster().map(Cluster::pools).orElse(List.of())));
+    }
+
+    private static CreateToken toCommand(TokenId id, CreateTokenRequest spec) {
+        List<String> tags = Objects.requireNonNullElse(spec.tags(), List.of());
+        if (tags.stream().anyMatch(Objects::isNull)) {
+            throw invalid("field 'tags': each tag must be a string");
+        }
+        return new CreateToken(
+                id,
+                parseRole(spec.role()),
+                spec.notBefore(),
+                spec.ttlSeconds() == null ? Duration.ofHours(1) : positiveDuration("ttlSeconds", spec.ttlSeconds()),
+                Objects.requireNonNullElse(spec.uses(), 1),
+                new TreeSet<>(tags),
+                spec.address(),
+                Boolean.TRUE.equals(spec.ephemeral()),
+                spec.needsApproval(),
+                spec.graceSeconds() == null ? null : positiveDuration("graceSeconds", spec.graceSeconds()),
+                spec.name());
+    }
+
+    private static NodeRole parseRole(@Nullable String role) {
+        try {
+            return NodeRole.parse(Objects.toString(role, ""));
+        } catch (IllegalArgumentException e) {
+            throw invalid("field 'role': " + e.getMessage());
+        }
+    }
+
+    private static Duration positiveDuration(String field, long seconds) {
+        if (seconds < 1 || seconds > MAX_SECONDS) {
+            throw invalid("field '" + field + "' must be between 1 and " + MAX_SECONDS + " seconds");
+        }
+        return Duration.ofSeconds(seconds);
+    }
+
+    private static CommandRejectedException invalid(String message) {
+        return RequestExecutor.rejection(CommandRejection.Reason.INVALID, message);
+    }
+}

@@ -1,0 +1,93 @@
+package io.wgfabric.core.internal.service;
+
+import io.wgfabric.api.CommandRejectedException;
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.core.NodeConfig;
+import io.wgfabric.protocol.internal.netmap.HubAndSpokeNetmapFactory;
+import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.NetmapSigner;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Builds and signs the configurations of one state version. The netmap that mesh nodes share is built and signed at most
+ * once. Thread-safe.
+ *
+ * <p>Every configuration carries exactly this version, so the versions of linearizable reads never decrease, whichever
+ * manager serves them. The netmaps that are cached for agents carry the version at which a manager first saw their
+ * content, which differs between managers.
+ */
+final class NodeConfigFactory {
+    private final FabricStateView view;
+    private final NetmapSigner signer;
+    private @Nullable HubAndSpokeNetmapFactory spokes;
+    private @Nullable Netmap shared;
+    private @Nullable String signedShared;
+
+    NodeConfigFactory(FabricStateView view, NetmapSigner signer) {
+        this.view = view;
+        this.signer = signer;
+    }
+
+    boolean isFor(FabricStateView otherView, NetmapSigner otherSigner) {
+        return view.stateVersion().equals(otherView.stateVersion())
+                && signerId().equals(otherSigner.id());
+    }
+
+    String signerId() {
+        return signer.id();
+    }
+
+    /** Returns a node's netmap, or throws {@link CommandRejectedException} if the node gets none. */
+    synchronized Netmap netmap(NodeId node) {
+        requireRecipient(node);
+        if (HubAndSpokeNetmapFactory.isSpoke(view, node)) {
+            if (spokes == null) {
+                spokes = HubAndSpokeNetmapFactory.of(view);
+            }
+            return spokes.of(node);
+        }
+        if (shared == null) {
+            shared = Netmap.of(view).orElseThrow();
+        }
+        return shared;
+    }
+
+    /** Signs the netmap that {@link #netmap} returned for a node. */
+    NodeConfig sign(NodeId node, Netmap netmap) {
+        String text = netmap.spoke() == null ? signShared(netmap) : signer.sign(netmap);
+        return new DefaultNodeConfig(netmap, netmap.member(node).orElseThrow(), text);
+    }
+
+    private synchronized String signShared(Netmap netmap) {
+        if (signedShared == null) {
+            signedShared = signer.sign(netmap);
+        }
+        return signedShared;
+    }
+
+    private void requireRecipient(NodeId id) {
+        Node node = view.node(id)
+                .orElseThrow(() -> RequestExecutor.rejection(
+                        Reason.NODE_UNKNOWN,
+                        view.removedNode(id)
+                                .map(removed -> "node " + removed.node().name() + " was removed from the cluster")
+                                .orElse("node " + id + " is not a member of this cluster")));
+        if (node.isDevice()) {
+            throw noConfig(node, "it is a device, which connects only to its gateway; see 'fabric device --help'");
+        }
+        if (node.isPending()) {
+            throw noConfig(node, "it is pending; approve it first");
+        }
+        if (!node.isActive()) {
+            throw noConfig(node, "it is quarantined; release it first");
+        }
+    }
+
+    private static CommandRejectedException noConfig(Node node, String cause) {
+        return RequestExecutor.rejection(
+                Reason.NODE_WRONG_STATE, "node " + node.name() + " has no configuration: " + cause);
+    }
+}

@@ -1,0 +1,261 @@
+package io.wgfabric.core.internal.service;
+
+import io.wgfabric.api.CommandRejectedException;
+import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.Token;
+import io.wgfabric.api.node.ManagerEndpoints;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.internal.command.Command.RemoveNode;
+import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.manager.ClusterKeyring;
+import io.wgfabric.core.internal.manager.NetmapPublisher;
+import io.wgfabric.core.internal.manager.RejectedRequestAuditor;
+import io.wgfabric.core.internal.replica.FabricStateReplica;
+import io.wgfabric.core.internal.state.InternalCommand.JoinNode;
+import io.wgfabric.protocol.internal.Timing;
+import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
+import io.wgfabric.protocol.internal.crypto.CryptoException;
+import io.wgfabric.protocol.internal.crypto.JoinToken;
+import io.wgfabric.protocol.internal.crypto.JoinTokenCodec;
+import io.wgfabric.protocol.internal.crypto.NodeIdentity;
+import io.wgfabric.protocol.internal.netmap.SignedNetmap;
+import io.wgfabric.protocol.internal.wire.JoinRequest;
+import io.wgfabric.protocol.internal.wire.JoinResponse;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.security.PublicKey;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Admits nodes to the cluster. It verifies the join token, commits the join as one command, issues the node's
+ * certificate and signs its netmap. Thread-safe.
+ */
+public final class NodeJoinService {
+    private static final Logger LOGGER = System.getLogger(NodeJoinService.class.getName());
+
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
+
+    private static final Duration REPLACEMENT_TIMEOUT =
+            Timing.OFFLINE_AFTER.plus(Timing.IDLE_PROBE_INTERVAL).plusSeconds(2);
+
+    private final FabricStateReplica fabric;
+    private final ClusterKeyring keyring;
+    private final NetmapPublisher netmaps;
+    private final RejectedRequestAuditor rejections;
+    private final Function<FabricStateView, Bytes> sealingKey;
+    private final InstantSource clock;
+    private final Predicate<NodeId> isOffline;
+
+    public NodeJoinService(
+            FabricStateReplica fabric,
+            ClusterKeyring keyring,
+            NetmapPublisher netmaps,
+            RejectedRequestAuditor rejections,
+            Function<FabricStateView, Bytes> sealingKey,
+            InstantSource clock,
+            Predicate<NodeId> isOffline) {
+        this.fabric = fabric;
+        this.keyring = keyring;
+        this.netmaps = netmaps;
+        this.rejections = rejections;
+        this.sealingKey = sealingKey;
+        this.clock = clock;
+        this.isOffline = isOffline;
+    }
+
+    /**
+     * Admits a node asynchronously; the cryptography runs on worker threads. If the join is rejected, the stage fails
+     * with {@link CommandRejectedException}, nothing changes and no token use is consumed.
+     *
+     * @param remoteAddress the client's network address, for the audit log
+     */
+    public CompletionStage<JoinResponse> join(JoinRequest request, String remoteAddress) {
+        return join(request, remoteAddress, fabric.workers());
+    }
+
+    /** Like {@link #join(JoinRequest, String)}, but verifies the request on the given executor. */
+    public CompletionStage<JoinResponse> join(JoinRequest request, String remoteAddress, Executor verifier) {
+        return CompletableFuture.completedFuture(request)
+                .thenComposeAsync(joinRequest -> verify(joinRequest, remoteAddress), verifier);
+    }
+
+    private CompletionStage<JoinResponse> verify(JoinRequest request, String remoteAddress) {
+        JoinTokenCodec.Verification verification = keyring.tokens().verify(request.token());
+        if (verification instanceof JoinTokenCodec.Verification.Invalid invalid) {
+            rejections.record("join", invalid.rejection().reason(), remoteAddress);
+            return CompletableFuture.failedFuture(new CommandRejectedException(invalid.rejection()));
+        }
+        JoinToken token = ((JoinTokenCodec.Verification.Valid) verification).token();
+        PublicKey tlsKey;
+        try {
+            tlsKey = CertificateAuthority.verifyCsr(request.certificateRequest());
+        } catch (CryptoException e) {
+            return rejectInvalid(e, remoteAddress);
+        }
+        RequestId requestId = JoinRequest.deriveRequestId(request.request(), tlsKey);
+        NodeId node =
+                DeterministicIdGenerator.node(keyring.cluster(), token.id().text(), requestId);
+        JoinNode command = new JoinNode(
+                token.id(),
+                node,
+                request.role(),
+                request.name(),
+                request.keys(),
+                request.endpoints(),
+                request.services());
+        Actor actor = new Actor(Actor.Kind.TOKEN, token.id().text(), remoteAddress);
+        return removePredecessor(actor, requestId, command, clock.instant().plus(REPLACEMENT_TIMEOUT))
+                .thenCompose(ignored -> admit(actor, requestId, command, tlsKey))
+                .whenComplete((response, failure) -> logResult(actor, requestId, response, failure));
+    }
+
+    /** Returns whether a join token is currently valid according to the local replica. */
+    public boolean wouldAdmit(String token) {
+        return keyring.tokens().verify(token) instanceof JoinTokenCodec.Verification.Valid valid
+                && fabric.view()
+                        .token(valid.token().id())
+                        .filter(stored -> stored.stateAt(fabric.time()) == Token.State.VALID)
+                        .isPresent();
+    }
+
+    /** Logs the result of a join. Failures are logged at debug level, because any client can cause them. */
+    private static void logResult(
+            Actor actor, RequestId requestId, @Nullable JoinResponse response, @Nullable Throwable failure) {
+        if (response != null) {
+            JoinResponse.NewNode node = response.node();
+            String message = "Node {0} ({1}) joined from {2}, request {3}";
+            LOGGER.log(Level.INFO, message, node.name(), node.id(), actor.from(), requestId);
+        } else {
+            LOGGER.log(Level.DEBUG, "Join request {2} from {0} failed: {1}", actor.from(), failure, requestId);
+        }
+    }
+
+    /**
+     * Removes the old ephemeral node that a joining node replaces. An example is a killed container that restarts with
+     * the same token and name. Waits until the old node is offline, so that a token holder cannot evict live nodes that
+     * used the same token. The old node stays if the token is unusable or does not grant the name.
+     */
+    private CompletionStage<Void> removePredecessor(
+            Actor actor, RequestId requestId, JoinNode command, Instant deadline) {
+        Node predecessor = Optional.ofNullable(command.token())
+                .flatMap(fabric.view()::token)
+                .map(Token::name)
+                .or(() -> Optional.ofNullable(command.name()))
+                .flatMap(fabric.view()::node)
+                .filter(node -> node.ephemeral()
+                        && Objects.equals(node.token(), command.token())
+                        && !node.id().equals(command.node())
+                        && !node.isQuarantined())
+                .orElse(null);
+        if (predecessor == null) {
+            return CompletableFuture.completedFuture(null);
+        }
+        if (isOffline.test(predecessor.id())) {
+            RequestId request = new RequestId("succeeded:" + predecessor.id());
+            RemoveNode remove = new RemoveNode(predecessor.id(), "ephemeral node replaced by a new node");
+            return fabric.dryRun(actor, requestId, command)
+                    .thenCompose(dryRun -> dryRun instanceof CommandOutcome.Rejected rejected
+                                    && rejected.rejection().reason() == Reason.NAME_TAKEN
+                            ? fabric.submit(Actor.system("admission"), request, remove)
+                                    .thenApply(outcome -> null)
+                            : CompletableFuture.completedFuture(null));
+        }
+        if (!clock.instant().isBefore(deadline)) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return CompletableFuture.runAsync(
+                        () -> {}, CompletableFuture.delayedExecutor(POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS))
+                .thenCompose(ignored -> removePredecessor(actor, requestId, command, deadline));
+    }
+
+    private CompletionStage<JoinResponse> admit(Actor actor, RequestId requestId, JoinNode command, PublicKey tlsKey) {
+        if (rejections.shouldAudit(Objects.requireNonNull(command.token()))) {
+            return commit(actor, requestId, command, tlsKey);
+        }
+        return fabric.dryRun(actor, requestId, command).thenCompose(dryRun -> {
+            if (dryRun instanceof CommandOutcome.Rejected rejected) {
+                rejections.record("join", rejected.rejection().reason(), actor.from());
+                throw new CommandRejectedException(rejected.rejection());
+            }
+            return commit(actor, requestId, command, tlsKey);
+        });
+    }
+
+    private CompletionStage<JoinResponse> commit(Actor actor, RequestId requestId, JoinNode command, PublicKey tlsKey) {
+        NodeIdentity identity = new NodeIdentity(keyring.cluster(), command.role(), command.node());
+        Revision submittedAt = fabric.view().revision();
+        // Issue the certificate first, so that a failure does not consume a token use. It is returned only if the node
+        // is admitted.
+        Bytes certificate = keyring.ca().issueEncoded(tlsKey, identity, clock.instant());
+        return fabric.submitBatched(actor, requestId, command)
+                .thenApplyAsync(
+                        outcome -> {
+                            if (outcome instanceof CommandOutcome.Rejected && command.token() != null) {
+                                rejections.recordAudited(command.token());
+                            }
+                            Revision joinedAt = outcome.orThrow().revision();
+                            // A retry returns the revision of the original join, whose netmap would be out of date.
+                            Revision minRevision = joinedAt.isBefore(submittedAt) ? submittedAt : joinedAt;
+                            return buildResponse(fabric.view(), command.node(), minRevision, certificate);
+                        },
+                        fabric.workers());
+    }
+
+    private CompletionStage<JoinResponse> rejectInvalid(CryptoException e, String remoteAddress) {
+        rejections.record("join", Reason.INVALID, remoteAddress);
+        return CompletableFuture.failedFuture(
+                new CommandRejectedException(new CommandRejection(Reason.INVALID, String.valueOf(e.getMessage()))));
+    }
+
+    private JoinResponse buildResponse(FabricStateView view, NodeId id, Revision minRevision, Bytes certificate) {
+        Node node = view.node(id)
+                .filter(member -> !member.isQuarantined())
+                .orElseThrow(() -> new CommandRejectedException(new CommandRejection(
+                        Reason.NODE_UNKNOWN,
+                        "this node was removed or quarantined after it joined; contact the cluster operator")));
+        SignedNetmap netmap = node.isPending()
+                ? null
+                : netmaps.atLeast(new StateVersion(view.stateVersion().epoch(), minRevision), view, id)
+                        .orElseThrow()
+                        .signed();
+        boolean manager = node.role() == NodeRole.MGMT;
+        List<String> replication = manager
+                ? view.managers().stream()
+                        .filter(other -> !other.id().equals(id))
+                        .map(Node::services)
+                        .filter(Objects::nonNull)
+                        .map(ManagerEndpoints::replication)
+                        .toList()
+                : List.of();
+        return new JoinResponse(
+                keyring.cluster(),
+                JoinResponse.NewNode.of(node),
+                certificate,
+                keyring.trustBundle().entries(),
+                netmap == null ? null : netmap.base(),
+                netmap == null || netmap.deltas().isEmpty() ? null : netmap.deltas(),
+                manager ? sealingKey.apply(view) : null,
+                replication);
+    }
+}

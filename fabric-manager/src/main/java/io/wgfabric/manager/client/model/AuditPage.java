@@ -1,0 +1,24 @@
+package io.wgfabric.manager.client.model;
+
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.Revision;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One page of the audit log.
+ *
+ * @param items the entries, oldest first
+ * @param next the {@code ?after=} value for the next page
+ * @param first the number of the oldest retained entry
+ * @param before the hash of the entry that precedes the first item, which that item's hash covers
+ * @param revision the state revision that was read
+ * @param stale true if no quorum confirmed the read; otherwise absent
+ */
+public record AuditPage(
+        List<AuditEntryInfo> items,
+        long next,
+        long first,
+        Bytes before,
+        Revision revision,
+        @Nullable Boolean stale) {}

@@ -1,0 +1,26 @@
+package io.wgfabric.manager.client.model;
+
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.internal.TextOf;
+import io.wgfabric.api.internal.TunnelPath;
+import io.wgfabric.api.internal.TunnelStatus;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The status of a tunnel between a pair of nodes. One of the two nodes reports it.
+ *
+ * @param node the ID of the peer at the other end
+ * @param name the name of the peer at the other end
+ * @param path how packets reach the peer
+ * @param via the relay or hub; absent for other paths
+ * @param handshakeSeconds the age of the latest handshake; absent unless the path is direct
+ * @param transport the protocol between the reporting node and the relay; absent unless relayed
+ */
+public record PairInfo(
+        NodeId node,
+        NodeName name,
+        @TextOf(TunnelPath.class) String path,
+        @Nullable NodeName via,
+        @Nullable Long handshakeSeconds,
+        @Nullable @TextOf(TunnelStatus.Transport.class) String transport) {}

@@ -1,0 +1,22 @@
+package io.wgfabric.manager.client.model;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The predicted effect of a proposed access policy on the connectivity between nodes.
+ *
+ * @param rules the number of rules in the policy
+ * @param tests the number of tests in the policy
+ * @param failures the policy tests that fail; any failure causes the policy to be rejected
+ * @param pairs the number of ordered node pairs
+ * @param closed the number of pairs that would lose some access; absent if there are too many to compare
+ * @param opened the number of pairs that would gain some access
+ */
+public record PolicyImpact(
+        int rules,
+        int tests,
+        List<String> failures,
+        @Nullable Long pairs,
+        @Nullable Long closed,
+        @Nullable Long opened) {}

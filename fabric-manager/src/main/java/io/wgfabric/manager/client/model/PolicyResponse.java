@@ -1,0 +1,24 @@
+package io.wgfabric.manager.client.model;
+
+import io.wgfabric.api.policy.AccessPolicy;
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The active access policy and the state of its enforcement.
+ *
+ * @param version the number of the active version; absent if no policy was ever set
+ * @param since when this version was set
+ * @param by the name of the caller that set this version
+ * @param policy the active policy; absent if there is none and all traffic is allowed
+ * @param unfiltered the nodes that do not fully enforce the policy
+ * @param stale true if no quorum confirmed the read; otherwise absent
+ */
+public record PolicyResponse(
+        @Nullable Integer version,
+        @Nullable Instant since,
+        @Nullable String by,
+        @Nullable AccessPolicy policy,
+        List<UnfilteredNode> unfiltered,
+        @Nullable Boolean stale) {}

@@ -1,0 +1,11 @@
+package io.wgfabric.manager.client.model;
+
+import io.wgfabric.api.common.NodeName;
+
+/**
+ * A node that does not enforce the access policy, and the reason.
+ *
+ * @param name the name of the affected node
+ * @param why the human-readable reason that it has no packet filter
+ */
+public record UnfilteredNode(NodeName name, String why) {}

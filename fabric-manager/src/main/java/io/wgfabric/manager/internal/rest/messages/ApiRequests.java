@@ -1,0 +1,286 @@
+package io.wgfabric.manager.internal.rest.messages;
+
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.internal.TextOf;
+import io.wgfabric.api.internal.state.IdentityProvider;
+import io.wgfabric.api.internal.state.IdentityProvider.ClientAuthMethod;
+import io.wgfabric.api.internal.state.Operator;
+import io.wgfabric.api.internal.state.OperatorId;
+import io.wgfabric.api.internal.state.Topology;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.DnsName;
+import io.wgfabric.api.net.DnsRecord;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.security.AccessLevel;
+import io.wgfabric.core.internal.crypto.OperatorCredential;
+import io.wgfabric.protocol.internal.codec.Json;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** Request bodies of the manager REST API, shared by the server, the agent and the CLI. */
+public final class ApiRequests {
+    private ApiRequests() {}
+
+    /**
+     * A request to add an address pool.
+     *
+     * @param pool an IPv4 or IPv6 network that overlaps no other pool
+     */
+    public record AddPoolRequest(Prefix pool) {}
+
+    /**
+     * A request to reserve an overlay address for a node name.
+     *
+     * @param address an address in one of the pools
+     * @param name the name of the node that gets the address when it joins
+     */
+    public record ReserveAddressRequest(Address address, NodeName name) {}
+
+    /**
+     * A request to add a custom record to the cluster's DNS domain.
+     *
+     * @param name the record's name without the domain, such as {@code db}, {@code _ldap._tcp} or {@code *.apps}
+     * @param target an IP address (A or AAAA), a node name (CNAME), {@code PRIORITY WEIGHT PORT HOST} (SRV), or
+     *     double-quoted strings (TXT)
+     * @param type the record type; null to infer it from the target. With {@code TXT}, the target needs no quotes
+     */
+    public record AddDnsRecordRequest(
+            DnsName name,
+            String target,
+            @Nullable @TextOf(DnsRecord.Type.class) String type) {
+        public AddDnsRecordRequest {
+            Objects.requireNonNull(name);
+            Objects.requireNonNull(target);
+        }
+    }
+
+    /**
+     * A request to change the cluster's DNS domain.
+     *
+     * @param domain the suffix of every name, such as {@code fabric.internal}: lower case, at most 128 characters
+     */
+    public record SetDomainRequest(String domain) {
+        public SetDomainRequest {
+            Objects.requireNonNull(domain);
+        }
+    }
+
+    /**
+     * A request to replace both the topology and the key rotation interval.
+     *
+     * @param topology which nodes have direct tunnels to each other
+     * @param rotateEverySeconds the age at which WireGuard keys are rotated; null to disable automatic rotation
+     */
+    public record MeshSettingsRequest(
+            @TextOf(Topology.class) String topology,
+            @Nullable Long rotateEverySeconds) {}
+
+    /**
+     * A request to enable or disable WireGuard preshared keys (PSKs).
+     *
+     * @param on whether each pair of nodes uses a PSK
+     */
+    public record SetPresharedKeysRequest(boolean on) {}
+
+    /**
+     * A request to isolate a node from all other nodes.
+     *
+     * @param reason why the node is quarantined, shown as the cause of its status
+     * @param seconds the duration of the quarantine; null to keep it until the node is released
+     */
+    public record QuarantineRequest(String reason, @Nullable Long seconds) {}
+
+    /**
+     * A request to change when a device is removed.
+     *
+     * @param ttlSeconds the lifetime from now on, or 0 for no expiry
+     */
+    public record RenewDeviceRequest(Long ttlSeconds) {
+        public RenewDeviceRequest {
+            Objects.requireNonNull(ttlSeconds);
+        }
+    }
+
+    /**
+     * A request to make a node a hub, or to end that role.
+     *
+     * @param hub whether the node forwards traffic between other nodes
+     */
+    public record SetHubRequest(boolean hub) {}
+
+    /**
+     * A request to change a node's name.
+     *
+     * @param name the new name, which no other node may have
+     */
+    public record RenameNodeRequest(NodeName name) {
+        public RenameNodeRequest {
+            Objects.requireNonNull(name);
+        }
+    }
+
+    /**
+     * A request to replace all tags of a node.
+     *
+     * @param tags the new tags; an empty list removes all
+     */
+    public record SetTagsRequest(SortedSet<String> tags) {
+        public SetTagsRequest {
+            tags = Collections.unmodifiableSortedSet(new TreeSet<>(tags));
+        }
+    }
+
+    /**
+     * A request to create an API credential. The client generates an ID and a secret of 32 random bytes, so a retry
+     * through another manager is identical. The bearer token is {@code wgfop.ID.SECRET}, with the secret in unpadded
+     * Base64url.
+     *
+     * @param id a random ID that the client chooses
+     * @param name the unique name of the person or program that uses the credential
+     * @param access the role that the credential grants
+     * @param secretHash the SHA-256 of the 32-byte secret
+     */
+    public record CreateOperatorRequest(
+            OperatorId id,
+            String name,
+            @TextOf(AccessLevel.class) String access,
+            Bytes secretHash) {
+        /**
+         * Converts this request to an {@link Operator}. Throws {@link IllegalArgumentException} for an invalid field.
+         */
+        public Operator operator() {
+            return new Operator(id, name, AccessLevel.parse(access), secretHash);
+        }
+    }
+
+    /**
+     * The settings of the OpenID Connect provider through which users sign in.
+     *
+     * <p>See {@link IdentityProvider} for the limits.
+     *
+     * @param issuer the provider's issuer URL
+     * @param client the cluster's client ID at the provider
+     * @param roles the role of each group; a user gets the highest role among their groups, and no access without one
+     * @param scopes the scopes to request; defaults to {@code openid} and {@code profile}
+     * @param groupsClaim the claim that lists a user's groups; defaults to {@code groups}
+     * @param recheckSeconds how often an account is revalidated with the provider; defaults to 300
+     * @param ca the PEM certificates that the provider's TLS certificate must chain to; defaults to the Java trust store
+     * @param clientSecret the secret of a confidential client; never returned
+     * @param clientAuthMethod {@code client_secret_basic}, the default with a secret, or {@code client_secret_post};
+     *     without {@code clientSecret}, it keeps the stored secret
+     * @param authorizationParameters additional parameters of a browser's authorization request, such as {@code prompt}
+     */
+    public record IdentityProviderSettings(
+            String issuer,
+            String client,
+            Map<String, @TextOf(AccessLevel.class) String> roles,
+            @Nullable List<String> scopes,
+            @Nullable String groupsClaim,
+            @Nullable Integer recheckSeconds,
+            @Nullable String ca,
+            @Nullable String clientSecret,
+            @Nullable @TextOf(ClientAuthMethod.class) String clientAuthMethod,
+            @Nullable Map<String, String> authorizationParameters) {
+        public static IdentityProviderSettings of(IdentityProvider provider) {
+            Map<String, String> roles = new TreeMap<>();
+            provider.roles().forEach((group, access) -> roles.put(group, access.text()));
+            int recheck = (int) provider.recheck().toSeconds();
+            return new IdentityProviderSettings(
+                    provider.issuer(),
+                    provider.client(),
+                    roles,
+                    provider.scopes(),
+                    provider.groupsClaim(),
+                    recheck,
+                    provider.ca(),
+                    null,
+                    provider.clientAuthMethod() == null
+                            ? null
+                            : provider.clientAuthMethod().text(),
+                    provider.authorizationParameters());
+        }
+
+        /**
+         * Converts these settings to an {@link IdentityProvider}. Throws {@link IllegalArgumentException} if a field is
+         * missing or invalid.
+         */
+        public IdentityProvider provider() {
+            if (issuer == null
+                    || client == null
+                    || roles == null
+                    || (scopes != null && scopes.stream().anyMatch(Objects::isNull))) {
+                throw new IllegalArgumentException("identity provider settings require the fields 'issuer', 'client'"
+                        + " and 'roles'; each entry of 'scopes' must be a string");
+            }
+            if (clientSecret != null && !clientSecret.matches("(?!\\s*$)[ -~]{1,1024}")) {
+                throw new IllegalArgumentException("the client secret must be 1 to 1024 printable ASCII characters");
+            }
+            if (Json.mapper().writeValueAsString(this).contains(OperatorCredential.PREFIX)) {
+                throw new IllegalArgumentException("identity provider settings must not contain an operator credential;"
+                        + " remove the value that starts with '" + OperatorCredential.PREFIX + "'");
+            }
+            Map<String, AccessLevel> parsed = new TreeMap<>();
+            roles.forEach((group, access) -> parsed.put(group, AccessLevel.parse(access)));
+            return new IdentityProvider(
+                    issuer,
+                    client,
+                    Objects.requireNonNullElse(scopes, List.of("openid", "profile")),
+                    Objects.requireNonNullElse(groupsClaim, "groups"),
+                    parsed,
+                    Duration.ofSeconds(Objects.requireNonNullElse(recheckSeconds, 300)),
+                    ca,
+                    authMethod(),
+                    authorizationParameters);
+        }
+
+        private @Nullable ClientAuthMethod authMethod() {
+            if (clientAuthMethod != null) {
+                return ClientAuthMethod.parse(clientAuthMethod);
+            }
+            return clientSecret == null ? null : ClientAuthMethod.CLIENT_SECRET_BASIC;
+        }
+
+        @Override
+        public String toString() {
+            return "IdentityProviderSettings[" + issuer + "]";
+        }
+    }
+
+    /**
+     * A request to exchange a single-use code for a web UI session.
+     *
+     * @param code the code from a sign-in link or from the identity provider's redirect
+     * @param state the provider's {@code state} parameter; omitted for a link
+     * @param iss the provider's {@code iss} parameter (RFC 9207), if it sent one
+     * @param error the error that the provider sent; {@code code} is then empty
+     */
+    public record SignInRequest(
+            String code,
+            @Nullable String state,
+            @Nullable String iss,
+            @Nullable String error) {
+        public SignInRequest {
+            Objects.requireNonNull(code);
+        }
+
+        @Override
+        public String toString() {
+            return "SignInRequest";
+        }
+    }
+
+    /**
+     * A request to retire an old signing key. It names the key so that retries are safe.
+     *
+     * @param generation the generation to retire: the signing key's {@code oldest} value
+     */
+    public record RetireKeyRequest(int generation) {}
+}

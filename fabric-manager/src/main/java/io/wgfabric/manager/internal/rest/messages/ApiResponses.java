@@ -1,0 +1,134 @@
+package io.wgfabric.manager.internal.rest.messages;
+
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.internal.TextOf;
+import io.wgfabric.api.internal.TunnelStatus;
+import io.wgfabric.api.internal.state.OperatorId;
+import io.wgfabric.api.internal.state.Topology;
+import io.wgfabric.api.security.AccessLevel;
+import io.wgfabric.manager.client.model.PolicyVersionInfo;
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Small response bodies of the manager REST API. Larger ones are top-level records. */
+public final class ApiResponses {
+    private ApiResponses() {}
+
+    /**
+     * The cluster-wide settings for tunnels between nodes.
+     *
+     * @param topology which nodes have direct tunnels to each other
+     * @param rotateEverySeconds the age at which keys are rotated automatically; absent if disabled
+     * @param hubs the names of the hubs
+     * @param presharedKeys whether tunnels use PSKs
+     * @param toBeRotated the number of active nodes whose keys predate the last change of the PSK setting
+     */
+    public record MeshResponse(
+            @TextOf(Topology.class) String topology,
+            @Nullable Long rotateEverySeconds,
+            List<NodeName> hubs,
+            boolean presharedKeys,
+            long toBeRotated) {}
+
+    /**
+     * One node's status reports on its tunnels that are not idle, in compact form.
+     *
+     * @param node the ID of the reporting node
+     * @param pairs one report for each peer
+     */
+    public record NodeTunnelReports(NodeId node, List<TunnelStatus> pairs) {}
+
+    /**
+     * The history of the access policy.
+     *
+     * @param versions the most recent versions, oldest first
+     */
+    public record PolicyVersionsResponse(List<PolicyVersionInfo> versions) {}
+
+    /**
+     * The authenticated caller and their session.
+     *
+     * @param operator the ID of the caller's credential; absent for an OpenID Connect user
+     * @param name the caller's display name
+     * @param access the caller's current role
+     * @param ends when the session expires unless it is used again; absent if the caller presented a credential
+     */
+    public record SessionInfo(
+            @Nullable OperatorId operator,
+            String name,
+            @TextOf(AccessLevel.class) String access,
+            @Nullable Instant ends) {}
+
+    /**
+     * The caller's sign-in status and the means of signing in.
+     *
+     * @param session the current session; absent if the caller is not signed in
+     * @param provider the settings for single sign-on; absent if the cluster has no identity provider
+     * @param authorization the provider's authorization URL for the browser; absent unless requested
+     */
+    public record SignInOptions(
+            @Nullable SessionInfo session,
+            @Nullable IdentityProviderInfo provider,
+            @Nullable String authorization) {}
+
+    /**
+     * The public settings of the identity provider.
+     *
+     * @param issuer the provider's issuer URL
+     * @param client the cluster's client ID at the provider
+     * @param scopes the scopes to request when signing in
+     * @param recheckSeconds how often an account is revalidated with the provider
+     * @param loginCommand the command for signing in from a terminal
+     */
+    public record IdentityProviderInfo(
+            String issuer, String client, List<String> scopes, long recheckSeconds, String loginCommand) {}
+
+    /**
+     * The cluster's identity provider settings.
+     *
+     * @param provider the settings without the client secret; absent if none is configured
+     * @param changed whether the request would change the settings or the client secret; present only in a dry run
+     */
+    public record IdentityProviderResponse(
+            ApiRequests.@Nullable IdentityProviderSettings provider,
+            @Nullable Boolean changed) {}
+
+    /**
+     * A single-use link for signing in to one manager's web UI.
+     *
+     * @param link the URL to open in a browser, which contains a secret
+     * @param expires when the link stops working
+     */
+    public record SignInLink(String link, Instant expires) {
+        @Override
+        public String toString() {
+            return "SignInLink";
+        }
+    }
+
+    /**
+     * The result of a successful health check.
+     *
+     * @param status always {@code ok}; a failed check has the HTTP status 503
+     */
+    public record HealthResponse(String status) {}
+
+    /**
+     * The result of rotating the key that encrypts cluster secrets.
+     *
+     * @param generation the generation of the new key
+     * @param managers the managers that have received the new key
+     */
+    public record SealingKeyRotationResponse(int generation, List<NodeId> managers) {}
+
+    /**
+     * The result of resetting the clock that all managers share.
+     *
+     * @param before the cluster's recorded time before the correction
+     * @param now the cluster's recorded time after the correction
+     * @param letIn the nodes whose quarantine had expired because of the incorrect time
+     */
+    public record SetTimeResponse(Instant before, Instant now, List<NodeName> letIn) {}
+}

@@ -1,0 +1,19 @@
+package io.wgfabric.protocol.internal.wire;
+
+import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.api.node.InterfaceSlot;
+import java.util.Objects;
+
+/**
+ * A request to publish a node's new WireGuard public key during a key rotation.
+ *
+ * @param plane the interface whose key is replaced
+ * @param key the interface's new public key
+ */
+@SentByAgent
+public record PublishKeyRequest(InterfaceSlot plane, PublicKey key) {
+    public PublishKeyRequest {
+        Objects.requireNonNull(plane);
+        Objects.requireNonNull(key);
+    }
+}

@@ -1,0 +1,15 @@
+package io.wgfabric.protocol.internal.wire;
+
+import io.wgfabric.api.net.Prefix;
+import java.util.List;
+
+/**
+ * A request to replace all advertised or all approved subnet routes of a node.
+ *
+ * @param networks the subnets, or the default routes for an exit node; an empty list removes all
+ */
+public record SetRoutesRequest(List<Prefix> networks) {
+    public SetRoutesRequest {
+        networks = List.copyOf(networks);
+    }
+}

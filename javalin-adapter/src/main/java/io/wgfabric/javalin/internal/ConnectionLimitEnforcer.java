@@ -1,0 +1,283 @@
+package io.wgfabric.javalin.internal;
+
+import io.wgfabric.manager.http.RequestHandler;
+import io.wgfabric.manager.http.RestRequest;
+import io.wgfabric.manager.internal.rest.watch.FairConnectionLimiter;
+import io.wgfabric.protocol.internal.ratelimit.ClientIpNormalizer;
+import io.wgfabric.protocol.internal.ratelimit.PerIpQuota;
+import java.net.InetSocketAddress;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import org.eclipse.jetty.io.Connection;
+import org.eclipse.jetty.io.CyclicTimeout;
+import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.io.ssl.SslConnection;
+import org.eclipse.jetty.io.ssl.SslConnection.SslEndPoint;
+import org.eclipse.jetty.io.ssl.SslHandshakeListener;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.NetworkConnectionLimit;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.server.ServerConnector;
+import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.thread.Scheduler;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Enforces {@link ConnectionLimits} by closing connections. Jetty's idle timeouts restart with every byte, so a client
+ * can evade them by trickling data; these deadlines are absolute. Thread-safe.
+ *
+ * <p>A connection is either idle, with a deadline for its next request, or has requests in flight, each with a deadline
+ * to complete. A stalled handshake or stalled headers therefore need no separate timer.
+ */
+final class ConnectionLimitEnforcer extends Handler.Wrapper implements Connection.Listener, SslHandshakeListener {
+    private static final String REQUEST_ATTRIBUTE = ConnectionLimitEnforcer.class.getName() + ".request";
+
+    private final ConnectionLimits limits;
+    private final RequestHandler handler;
+    private final Runnable onDropped;
+    private final Map<EndPoint, ClientConnection> clients = new ConcurrentHashMap<>();
+
+    /** Unauthenticated connections, grouped by source address. */
+    private final FairConnectionLimiter<ClientConnection> unauthenticated;
+
+    /** The authenticated connections, grouped by client identity. A client is a node or an API user. */
+    private final FairConnectionLimiter<ClientConnection> authenticated;
+
+    /** The memory held by responses that authenticated clients have not read yet, in KiB. */
+    private final PerIpQuota responseBuffers = ConnectionLimits.quota(ConnectionLimits.MAX_UNREAD_KIB);
+
+    private final PerIpQuota anonymousResponseBuffers =
+            ConnectionLimits.quota(ConnectionLimits.MAX_ANONYMOUS_UNREAD_KIB);
+
+    ConnectionLimitEnforcer(Handler next, ConnectionLimits limits, RequestHandler handler, Runnable onDropped) {
+        super(next);
+        this.limits = limits;
+        this.handler = handler;
+        this.onDropped = onDropped;
+        unauthenticated = new FairConnectionLimiter<>(limits.maxUnauthenticated(), limits.maxUnauthenticated(), true);
+        authenticated = new FairConnectionLimiter<>(limits.maxAuthenticated(), limits.maxPerPrincipal(), false);
+    }
+
+    /** Returns a handle for controlling the request's connection. */
+    static RestRequest.Connection of(Request request) {
+        return request.getAttribute(REQUEST_ATTRIBUTE) instanceof InFlightRequest inFlight
+                ? inFlight
+                : RestRequest.Connection.NOOP;
+    }
+
+    /** Applies the limits to a connector, and returns it. The server's other connectors are not affected. */
+    ServerConnector attach(ServerConnector connector) {
+        connector.setIdleTimeout(limits.idle().toMillis());
+        connector.addBean(this, false);
+        connector.addBean(new NetworkConnectionLimit(limits.maxConnections(), connector));
+        return connector;
+    }
+
+    /** Returns whether a request arrived through a connector whose limits are enforced. */
+    static boolean isLimited(Request request) {
+        return request.getAttribute(REQUEST_ATTRIBUTE) != null;
+    }
+
+    int unauthenticatedCount() {
+        return unauthenticated.size();
+    }
+
+    @Override
+    public void onOpened(Connection connection) {
+        // Count only the outer TLS connection; the inner one belongs to the same client.
+        if (connection instanceof SslConnection tls) {
+            String address = tls.getEndPoint().getRemoteSocketAddress() instanceof InetSocketAddress remote
+                    ? remote.getAddress().getHostAddress()
+                    : "";
+            ClientConnection client = new ClientConnection(getServer().getScheduler(), tls.getEndPoint(), address);
+            clients.put(tls.getEndPoint(), client);
+            client.schedule(limits.firstRequest().toMillis(), TimeUnit.MILLISECONDS);
+            client.onOpened();
+        }
+    }
+
+    private @Nullable ClientConnection client(EndPoint decrypted) {
+        return decrypted instanceof SslEndPoint inner
+                ? clients.get(inner.getSslConnection().getEndPoint())
+                : null;
+    }
+
+    private static void evict(@Nullable ClientConnection client) {
+        if (client != null) {
+            client.onTimeoutExpired();
+        }
+    }
+
+    /** Marks a TLS connection as authenticated if the client presented a valid node certificate. */
+    @Override
+    public void handshakeSucceeded(Event event) {
+        ClientConnection client = client(event.getEndPoint());
+        try {
+            if (client != null
+                    && event.getSSLEngine().getSession().getPeerCertificates() instanceof X509Certificate[] chain) {
+                var handshake = new RestRequest(
+                        "", "", null, name -> null, new byte[0], client.address, chain, RestRequest.Connection.NOOP);
+                handler.callerId(handshake).ifPresent(client::markAuthenticated);
+            }
+        } catch (SSLPeerUnverifiedException e) {
+            // The client presented no certificate, which is normal for operators.
+        }
+    }
+
+    @Override
+    public void onClosed(Connection connection) {
+        if (connection instanceof SslConnection tls) {
+            ClientConnection client = clients.remove(tls.getEndPoint());
+            if (client != null) {
+                client.onClosed();
+            }
+        }
+    }
+
+    @Override
+    public boolean handle(Request request, Response response, Callback callback) throws Exception {
+        ClientConnection client =
+                client(request.getConnectionMetaData().getConnection().getEndPoint());
+        if (client != null) {
+            client.onRequestStart();
+            InFlightRequest inFlight = new InFlightRequest(client);
+            request.setAttribute(REQUEST_ATTRIBUTE, inFlight);
+            Request.addCompletionListener(request, failure -> inFlight.onCompleted());
+        }
+        return super.handle(request, response, callback);
+    }
+
+    /** An HTTP request in progress. Tracks its deadline and the memory reserved for its response. */
+    private final class InFlightRequest implements RestRequest.Connection {
+        private final ClientConnection client;
+        private final Scheduler.Task deadline;
+        private PerIpQuota buffers = anonymousResponseBuffers;
+        private int heldKib;
+        private boolean completed;
+
+        InFlightRequest(ClientConnection client) {
+            this.client = client;
+            deadline = client.getScheduler().schedule(client::onTimeoutExpired, limits.response());
+        }
+
+        @Override
+        public void markAuthenticated(String id) {
+            client.markAuthenticated(id);
+            synchronized (this) {
+                if (heldKib == 0) {
+                    buffers = responseBuffers;
+                }
+            }
+        }
+
+        @Override
+        public void disableTimeout() {
+            deadline.cancel();
+        }
+
+        @Override
+        public void keepOpenFor(Duration extension) {
+            client.extendIdleTimeout(extension);
+        }
+
+        @Override
+        public synchronized boolean tryReserve(int bytes) {
+            int kib = bytes / 1024;
+            if (completed || !buffers.tryAcquire(client.address, kib)) {
+                return false;
+            }
+            heldKib += kib;
+            return true;
+        }
+
+        void onCompleted() {
+            deadline.cancel();
+            synchronized (this) {
+                completed = true;
+                buffers.release(client.address, heldKib);
+            }
+            client.onRequestEnd();
+        }
+    }
+
+    /** The state of one client connection, which times out if it makes no progress. */
+    private final class ClientConnection extends CyclicTimeout {
+        private final EndPoint endPoint;
+        private final String address;
+
+        /** The client whose limit this connection counts against. An IP address or, once authenticated, a client ID. */
+        private String owner;
+
+        private boolean isAuthenticated;
+        private Duration idleExtension = Duration.ZERO;
+        private int activeRequests;
+        private boolean closed;
+
+        ClientConnection(Scheduler scheduler, EndPoint endPoint, String address) {
+            super(scheduler);
+            this.endPoint = endPoint;
+            this.address = address;
+            this.owner = ClientIpNormalizer.normalize(address);
+        }
+
+        void onOpened() {
+            ClientConnection evicted;
+            synchronized (this) {
+                evicted = closed ? null : unauthenticated.add(owner, this);
+            }
+            evict(evicted);
+        }
+
+        synchronized void onRequestStart() {
+            activeRequests++;
+            cancel();
+        }
+
+        void markAuthenticated(String principal) {
+            ClientConnection evicted;
+            synchronized (this) {
+                if (isAuthenticated || closed) {
+                    return;
+                }
+                unauthenticated.remove(owner, this);
+                isAuthenticated = true;
+                owner = principal;
+                evicted = authenticated.add(principal, this);
+            }
+            evict(evicted);
+        }
+
+        synchronized void extendIdleTimeout(Duration extension) {
+            if (isAuthenticated && !extension.equals(idleExtension)) {
+                idleExtension = extension;
+                endPoint.setIdleTimeout(limits.idle().plus(extension).toMillis());
+            }
+        }
+
+        synchronized void onRequestEnd() {
+            activeRequests--;
+            if (activeRequests == 0 && !closed) {
+                Duration timeout =
+                        isAuthenticated ? limits.nextRequest().plus(idleExtension) : limits.unauthenticatedIdle();
+                schedule(timeout.toMillis(), TimeUnit.MILLISECONDS);
+            }
+        }
+
+        synchronized void onClosed() {
+            closed = true;
+            (isAuthenticated ? authenticated : unauthenticated).remove(owner, this);
+            destroy();
+        }
+
+        @Override
+        public void onTimeoutExpired() {
+            onDropped.run();
+            endPoint.close();
+        }
+    }
+}

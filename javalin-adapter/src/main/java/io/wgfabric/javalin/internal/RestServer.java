@@ -1,0 +1,177 @@
+package io.wgfabric.javalin.internal;
+
+import io.javalin.Javalin;
+import io.wgfabric.manager.http.RequestHandler;
+import io.wgfabric.manager.http.RestRequest;
+import io.wgfabric.manager.http.RestResponse;
+import io.wgfabric.manager.internal.rest.RestService;
+import io.wgfabric.manager.internal.server.ManagerHttpServer;
+import io.wgfabric.manager.internal.server.PortChecker;
+import io.wgfabric.manager.internal.storage.ServerSettings;
+import io.wgfabric.protocol.internal.crypto.TlsContexts;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.X509ExtendedKeyManager;
+import javax.net.ssl.X509ExtendedTrustManager;
+import org.eclipse.jetty.alpn.server.ALPNServerConnectionFactory;
+import org.eclipse.jetty.http2.server.HTTP2ServerConnectionFactory;
+import org.eclipse.jetty.server.ConnectionFactory;
+import org.eclipse.jetty.server.HttpConfiguration;
+import org.eclipse.jetty.server.HttpConnectionFactory;
+import org.eclipse.jetty.server.SecureRequestCustomizer;
+import org.eclipse.jetty.server.Server;
+import org.eclipse.jetty.server.ServerConnector;
+import org.eclipse.jetty.server.SslConnectionFactory;
+import org.eclipse.jetty.util.BlockingArrayQueue;
+import org.eclipse.jetty.util.VirtualThreads;
+import org.eclipse.jetty.util.ssl.SslContextFactory;
+import org.eclipse.jetty.util.thread.QueuedThreadPool;
+
+/** The HTTP server of a standalone manager. It supports only TLS 1.3, and negotiates HTTP/2 or HTTP/1.1 with ALPN. */
+public final class RestServer implements AutoCloseable {
+    /** The default factory for a manager's HTTP server. It uses the default connection limits. */
+    public static final ManagerHttpServer FRONTEND = frontend(ConnectionLimits.DEFAULT);
+
+    private static final int MAX_THREADS = 64;
+    private static final int MIN_THREADS = 4;
+    private static final int MAX_STREAMS = 128;
+
+    private static final int MAX_QUEUE = 4_096;
+
+    private final Javalin javalin;
+    private final RestService service;
+
+    private RestServer(Javalin javalin, RestService service) {
+        this.javalin = javalin;
+        this.service = service;
+    }
+
+    /** Returns a factory that starts this HTTP server with the given connection limits. */
+    public static ManagerHttpServer frontend(ConnectionLimits limits) {
+        return new ManagerHttpServer() {
+            @Override
+            public void check(ServerSettings settings) throws IOException {
+                PortChecker.checkApiPort(settings);
+            }
+
+            @Override
+            public AutoCloseable serve(
+                    RestService service,
+                    X509ExtendedKeyManager keyManager,
+                    X509ExtendedTrustManager trustManager,
+                    ServerSettings settings) {
+                InetSocketAddress address = InetSocketAddress.createUnresolved(settings.bind(), settings.port());
+                return start(service, TlsContexts.context(keyManager, trustManager), address, limits);
+            }
+        };
+    }
+
+    private static RestServer start(
+            RestService service, SSLContext tls, InetSocketAddress address, ConnectionLimits limits) {
+        RequestHandler handler = new RequestHandler() {
+            @Override
+            public CompletionStage<RestResponse> handle(RestRequest request) {
+                return isRootPage(request)
+                        ? CompletableFuture.completedFuture(redirectToWebUi())
+                        : service.handle(request);
+            }
+
+            @Override
+            public Optional<String> callerId(RestRequest request) {
+                return service.callerId(request);
+            }
+        };
+        ConnectionLimitEnforcer guard = new ConnectionLimitEnforcer(
+                new JettyHandler("", handler, limits, service::reject),
+                limits,
+                service,
+                service::recordDroppedConnection);
+        service.registerUnauthenticatedGauge(guard::unauthenticatedCount);
+        Javalin javalin = Javalin.create(config -> {
+            config.startup.showJavalinBanner = false;
+            config.startup.showOldJavalinVersionWarning = false;
+            config.startup.startupWatcherEnabled = false;
+            config.jetty.threadPool = createThreadPool();
+            config.jetty.modifyHttpConfiguration(http -> {
+                http.setSendServerVersion(false);
+                http.setSendDateHeader(false);
+                http.setRequestHeaderSize(RestRequest.MAX_HEADER_BYTES);
+            });
+            config.jetty.modifyServer(server -> {
+                server.setErrorHandler(new ProblemDetailsErrorHandler(service));
+                server.setHandler(guard);
+            });
+            config.jetty.addConnector((server, http) -> guard.attach(connector(server, http, tls, address)));
+        });
+        RestServer restServer = new RestServer(javalin, service);
+        try {
+            javalin.start();
+        } catch (RuntimeException e) {
+            restServer.close();
+            throw e;
+        }
+        return restServer;
+    }
+
+    private static boolean isRootPage(RestRequest request) {
+        return "/".equals(request.path()) && Set.of("GET", "HEAD").contains(request.method());
+    }
+
+    /** Redirects here and not in the route table, because an application that embeds a manager owns its root path. */
+    private static RestResponse redirectToWebUi() {
+        Map<String, String> headers = new LinkedHashMap<>(RestService.SECURITY_HEADERS);
+        headers.put("Location", "/ui/");
+        return new RestResponse(302, headers, new byte[0], null);
+    }
+
+    private static QueuedThreadPool createThreadPool() {
+        QueuedThreadPool threads =
+                new QueuedThreadPool(MAX_THREADS, MIN_THREADS, 60_000, new BlockingArrayQueue<>(MAX_QUEUE));
+        threads.setName("fabric-rest");
+        threads.setDaemon(true);
+        if (VirtualThreads.areSupported()) {
+            threads.setVirtualThreadsExecutor(VirtualThreads.getDefaultVirtualThreadsExecutor());
+        }
+        return threads;
+    }
+
+    static ServerConnector connector(
+            Server server, HttpConfiguration baseConfig, SSLContext tls, InetSocketAddress address) {
+        SslContextFactory.Server ssl = new SslContextFactory.Server();
+        ssl.setSslContext(tls);
+        ssl.setIncludeProtocols("TLSv1.3");
+        ssl.setWantClientAuth(true);
+        HttpConfiguration http = new HttpConfiguration(baseConfig);
+        // Disable the SNI host check, because nodes are identified by node identity and not by host name.
+        http.addCustomizer(new SecureRequestCustomizer(false));
+        HTTP2ServerConnectionFactory h2 = new HTTP2ServerConnectionFactory(http);
+        h2.setMaxConcurrentStreams(MAX_STREAMS);
+        // Watch streams are long-lived; their pings and the stall limit replace the idle timeout.
+        h2.setStreamIdleTimeout(-1);
+        ALPNServerConnectionFactory alpn = new ALPNServerConnectionFactory();
+        alpn.setDefaultProtocol("http/1.1");
+        ConnectionFactory[] protocols = {
+            new SslConnectionFactory(ssl, "alpn"), alpn, h2, new HttpConnectionFactory(http)
+        };
+        ServerConnector connector = server.getThreadPool() instanceof QueuedThreadPool threads
+                ? new ThrottlingJettyConnector(server, threads, protocols)
+                : new ServerConnector(server, protocols);
+        connector.setHost(address.getHostString());
+        connector.setPort(address.getPort());
+        return connector;
+    }
+
+    /** Stops the server. The service is closed first, so that shutdown does not wait for open streams. */
+    @Override
+    public void close() {
+        service.close();
+        javalin.stop();
+    }
+}
