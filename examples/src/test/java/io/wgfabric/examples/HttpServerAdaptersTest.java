@@ -120,7 +120,7 @@ class HttpServerAdaptersTest {
                 assertEquals(401, new TestHttpClient(self, TlsContexts.context(trust)).status("GET", "/v1/status", ""));
 
                 assertEquals(204, agent.status("DELETE", "/v1/nodes/box-1", ""));
-                assertTrue(nextUpdate(lines).contains("\"gone\""));
+                assertTrue(nextUpdate(lines).contains("\"excluded\""));
                 assertTrue(!lines.hasNext(), "the watch stream should end after the node is removed");
             }
         }

@@ -14,7 +14,7 @@ import java.time.Instant;
  * @param revision the revision at which the command was applied
  * @param time when the command was applied, in cluster time
  * @param actor the caller that submitted the command
- * @param request the command's idempotency key
+ * @param requestId the command's idempotency key
  * @param action the command name, such as {@code create-token}
  * @param subject the object of the command, such as a node or token ID
  * @param outcome {@code accepted}, or the last segment of the rejection's problem type, such as {@code name-taken}
@@ -27,7 +27,7 @@ public record AuditEntry(
         Revision revision,
         Instant time,
         Actor actor,
-        RequestId request,
+        RequestId requestId,
         String action,
         String subject,
         String outcome,

@@ -50,7 +50,7 @@ public record CommandRejection(Reason reason, Message detail) {
          * managers during a key rotation has the same effect. Retry with a new command.
          */
         SEALING_OUTDATED("sealing-outdated", Category.CONFLICT),
-        /** The IP address to release is neither reserved nor in cool-down, or the pool does not exist. */
+        /** The IP address to release is neither reserved nor in cooldown, or the pool does not exist. */
         ADDRESS_UNKNOWN("address-unknown", Category.NOT_FOUND),
         /**
          * The command does not match the current signing keys. The keys changed after the command was created, or a

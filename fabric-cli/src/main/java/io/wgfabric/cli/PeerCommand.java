@@ -230,20 +230,20 @@ final class PeerCommand {
                                 ? "-"
                                 : String.format(Locale.ROOT, "%.1fms", peer.roundTripMillis())));
                 if (wide) {
-                    String slot = peer.plane().name().toLowerCase(Locale.ROOT);
+                    String slot = peer.slot().name().toLowerCase(Locale.ROOT);
                     row.addAll(List.of(peer.node(), peer.role().text(), slot, join(peer.addresses(), ",")));
                 }
                 table.row(row);
             }
             out.append(table);
-            LocalNodeStatus.ExitNodeStatus exit = status.exit();
+            LocalNodeStatus.ExitNodeStatus exit = status.exitNode();
             if (exit != null) {
                 out.append("\nExit node ").append(exit.name() == null ? exit.node() : exit.name());
-                if (exit.carries().isEmpty()) {
+                if (exit.routes().isEmpty()) {
                     out.append(" is unreachable: internet traffic is blocked until"
                             + " it recovers or you run 'fabric peer exit-node off'\n");
                 } else {
-                    out.append(" routes " + join(exit.carries(), " and ") + "\n");
+                    out.append(" routes " + join(exit.routes(), " and ") + "\n");
                 }
             }
             if (!status.declinedRoutes().isEmpty()) {
@@ -360,9 +360,9 @@ final class PeerCommand {
             var body =
                     new SetRoutesRequest(advertised.stream().map(Prefix::parse).toList());
             NodeClientFactory.of(store)
-                    .call("PUT", "/v1/nodes/" + identity.node() + "/offered-routes", body, String.class);
+                    .call("PUT", "/v1/nodes/" + identity.node() + "/advertised-routes", body, String.class);
             new HostSettingsStore(store).saveRoutesWithoutSnat(withoutSnat);
-            new HostSettingsStore(store).saveAdvertisedRoutes(body.networks());
+            new HostSettingsStore(store).saveAdvertisedRoutes(body.routes());
             NodeName name = identity.name();
             if (advertised.isEmpty()) {
                 nodeOptions.println(name + " advertises no routes.");

@@ -20,7 +20,7 @@ import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.cli.support.ManagerAddressOption;
 import io.wgfabric.cli.support.PassphraseOptions;
 import io.wgfabric.core.TokenIssuer.IssuedToken;
-import io.wgfabric.core.internal.command.Command.SetMeshPolicy;
+import io.wgfabric.core.internal.command.Command.SetMeshSettings;
 import io.wgfabric.core.internal.replica.ReplicaDivergedException;
 import io.wgfabric.javalin.internal.RestServer;
 import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
@@ -222,7 +222,7 @@ final class ServerCommand {
                     pools.pools(),
                     environment);
             if (topology != Topology.MESH) {
-                SetMeshPolicy command = new SetMeshPolicy(new MeshSettings(topology, null));
+                SetMeshSettings command = new SetMeshSettings(new MeshSettings(topology, null));
                 var result = server.fabric().submit(Actor.system("init"), new RequestId("init:mesh"), command);
                 var unused = result.toCompletableFuture().join().orThrow();
             }

@@ -126,7 +126,7 @@ final class SetPortCommand implements Callable<Integer> {
         save(store, ports);
         try {
             var request = new UpdateEndpointsRequest(ports.applyTo(node.endpoints()), node.services());
-            client.call("PUT", path + "/reach", request, Void.class);
+            client.call("PUT", path + "/endpoints", request, Void.class);
         } catch (ControlPlaneException e) {
             save(store, WireGuardPorts.of(node.endpoints()));
             throw e;

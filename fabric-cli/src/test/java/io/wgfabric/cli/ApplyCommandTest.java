@@ -79,7 +79,7 @@ class ApplyCommandTest extends ClusterTestBase {
                 new JoinClient.JoinOptions(
                         token, NodeRole.PEER, new NodeName(name), null, 51_820, 51_821, "127.0.0.1", null));
         List<Prefix> routes = Stream.of(advertised).map(Prefix::parse).toList();
-        String path = "/v1/nodes/" + name + "/offered-routes";
+        String path = "/v1/nodes/" + name + "/advertised-routes";
         NodeClientFactory.of(store).call("PUT", path, new SetRoutesRequest(routes), String.class);
     }
 

@@ -49,9 +49,9 @@ class DoctorCommandTest extends ClusterTestBase {
                 .filter(finding -> finding.path("result").asString().equals("failed"))
                 .findFirst()
                 .orElseThrow();
-        assertEquals("rights", row.path("check").asString());
-        assertEquals(key + " is readable by other users", row.path("found").asString());
-        assertEquals("chmod 600 " + key, row.path("mend").asString());
+        assertEquals("permissions", row.path("check").asString());
+        assertEquals(key + " is readable by other users", row.path("message").asString());
+        assertEquals("chmod 600 " + key, row.path("remedy").asString());
         assertExitCode(2, run("--no-such-option"));
     }
 
@@ -59,7 +59,7 @@ class DoctorCommandTest extends ClusterTestBase {
     void tableFitsEightyColumnsAndListsFailuresFirst() {
         String longRemedy = "replace it ".repeat(20).strip();
         List<DiagnosticResult> findings = List.of(
-                new DiagnosticResult("rights", Severity.OK, "6 files are accessible only to their owner", ""),
+                new DiagnosticResult("permissions", Severity.OK, "6 files are accessible only to their owner", ""),
                 new DiagnosticResult("state", Severity.FAILED, "m1 has " + "a".repeat(200), longRemedy));
 
         String text = DoctorCommand.format(findings);
@@ -109,7 +109,8 @@ class DoctorCommandTest extends ClusterTestBase {
                 .valueStream()
                 .filter(row -> row.path("check").asString().equals(check))
                 .map(row -> row.path("result").asString() + " "
-                        + row.path("found").asString() + ": " + row.path("mend").asString())
+                        + row.path("message").asString() + ": "
+                        + row.path("remedy").asString())
                 .toList();
     }
 

@@ -59,7 +59,7 @@ class JsonLoggingTest extends ClusterTestBase {
     }
 
     private String loggedRequestId(String text) {
-        return recordsContaining(text).get(0).path("request").asString();
+        return recordsContaining(text).get(0).path("requestId").asString();
     }
 
     private static JoinClient.JoinOptions joinParameters(String token, String name) {
@@ -83,7 +83,7 @@ class JsonLoggingTest extends ClusterTestBase {
         assertEquals("WARN", json.path("level").asString());
         assertEquals("io.wgfabric.x", json.path("logger").asString());
         assertEquals("it's {0} returned\n\"r-1\"", json.path("message").asString());
-        assertEquals("r-1", json.path("request").asString());
+        assertEquals("r-1", json.path("requestId").asString());
         assertEquals("no room", json.path("error").asString());
         assertFalse(json.has("trace"));
         assertTrue(Json.mapper()
@@ -124,7 +124,7 @@ class JsonLoggingTest extends ClusterTestBase {
     private static String outcome(CapturedCliResult audit, String requestId) {
         return audit.json()
                 .valueStream()
-                .filter(entry -> entry.path("request").asString("").equals(requestId))
+                .filter(entry -> entry.path("requestId").asString("").equals(requestId))
                 .map(entry -> entry.path("outcome").asString())
                 .reduce((first, second) -> second)
                 .orElse("not found");
@@ -148,7 +148,7 @@ class JsonLoggingTest extends ClusterTestBase {
         assertEquals("fabric: as text\n", err.toString());
         JsonNode logged = recordsContaining("it's {0}").get(0);
         assertEquals("ERROR", logged.path("level").asString());
-        assertEquals("r-2", logged.path("request").asString());
+        assertEquals("r-2", logged.path("requestId").asString());
     }
 
     @Test

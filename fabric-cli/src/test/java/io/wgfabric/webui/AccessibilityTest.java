@@ -54,7 +54,7 @@ class AccessibilityTest {
         NodeId router = fabric.nodeId("p1");
         fabric.rotateKeys(router);
         fabric.tag(router, "router", "berlin");
-        fabric.submit(new InternalCommand.OfferRoutes(router, List.of(Prefix.parse("192.168.7.0/24"))));
+        fabric.submit(new InternalCommand.AdvertiseRoutes(router, List.of(Prefix.parse("192.168.7.0/24"))));
         ManagerApiClientFactory.forOperator(fabric.adminFile())
                 .call("POST", "/v1/devices", Map.of("name", "phone"), String.class);
         fabric.setPolicy("{'rules':[{'from':['*'],'to':['*']}]}");

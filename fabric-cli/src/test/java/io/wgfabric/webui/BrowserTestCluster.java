@@ -11,7 +11,7 @@ import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.policy.AccessPolicy;
-import io.wgfabric.api.security.AccessLevel;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.crypto.OperatorCredential;
 import io.wgfabric.core.internal.state.InternalCommand;
@@ -125,7 +125,7 @@ final class BrowserTestCluster implements AutoCloseable {
     }
 
     /** Creates an operator and returns its credential file. */
-    Path createOperator(AccessLevel access) throws IOException {
+    Path createOperator(OperatorRole access) throws IOException {
         OperatorCredential credential = OperatorCredential.generate();
         submit(new Command.CreateOperator(
                 new Operator(credential.id(), access.text() + "-1", access, credential.hash())));

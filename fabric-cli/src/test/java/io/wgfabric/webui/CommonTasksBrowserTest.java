@@ -107,7 +107,7 @@ class CommonTasksBrowserTest {
                     CreateTokenRequest.builder().needsApproval().build();
             var issuing = fabric.managers.get(0).tokens().issue(Actor.system("test"), new RequestId("waits"), request);
             fabric.nodes.join("gw-1", issuing.toCompletableFuture().join().text());
-            BrowserTestActions.button(page.locator(".trouble"), "Approve").click();
+            BrowserTestActions.button(page.locator(".issues"), "Approve").click();
             confirm("Approve");
             assertThat(page.locator("main")).containsText("All nodes are healthy");
         });
@@ -129,7 +129,7 @@ class CommonTasksBrowserTest {
             assertThat(BrowserTestActions.row(page, "phone-1")).containsText("quarantined");
         });
         runTask("remove a node", () -> {
-            BrowserTestActions.button(page.locator(".trouble"), "Remove").click();
+            BrowserTestActions.button(page.locator(".issues"), "Remove").click();
             confirm("Remove");
             page.waitForCondition(
                     () -> fabric.view().node(new NodeName("phone-1")).isEmpty());
@@ -139,7 +139,7 @@ class CommonTasksBrowserTest {
     private void runNetworkTasks() throws Throwable {
         runTask("approve a route", () -> {
             NodeId router = fabric.nodeId("gw-1");
-            fabric.submit(new InternalCommand.OfferRoutes(router, List.of(Prefix.parse("192.168.7.0/24"))));
+            fabric.submit(new InternalCommand.AdvertiseRoutes(router, List.of(Prefix.parse("192.168.7.0/24"))));
             BrowserTestActions.navigate(page, "Routes");
             Locator route = BrowserTestActions.row(page, "192.168.7.0/24");
             BrowserTestActions.button(route, "Approve").click();

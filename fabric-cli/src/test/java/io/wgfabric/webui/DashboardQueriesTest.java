@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.internal.NodeClientFactory;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.security.AccessLevel;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.cli.CapturedCliResult;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.manager.internal.server.TestCluster;
@@ -56,7 +56,7 @@ class DashboardQueriesTest {
 
     /** Writes the shipped Prometheus configuration, adapted to the test's addresses, files and intervals. */
     private Path writeConfig(BrowserTestCluster fixture) throws IOException {
-        JsonNode viewer = Json.mapper().readTree(Files.readAllBytes(fixture.createOperator(AccessLevel.VIEWER)));
+        JsonNode viewer = Json.mapper().readTree(Files.readAllBytes(fixture.createOperator(OperatorRole.VIEWER)));
         Files.writeString(
                 root.resolve("fabric.credential"), viewer.path("credential").asString());
         String targets = fixture.managers.stream()

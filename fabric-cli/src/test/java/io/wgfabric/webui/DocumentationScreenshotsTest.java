@@ -144,7 +144,7 @@ class DocumentationScreenshotsTest {
             }
             NodeId router = fabric.nodeId("berlin-1");
             fabric.tag(router, "berlin", "router");
-            fabric.submit(new InternalCommand.OfferRoutes(router, List.of(Prefix.parse("192.168.7.0/24"))));
+            fabric.submit(new InternalCommand.AdvertiseRoutes(router, List.of(Prefix.parse("192.168.7.0/24"))));
             BrowserTestActions.openNode(page, "berlin-1");
             assertThat(page.locator("td .status:is(.direct, .relayed)")).hasCount(5);
             page.setViewportSize(1280, 1220);

@@ -34,7 +34,7 @@ class KeycloakSignInTest extends AbstractProviderSignInTest<KeycloakTestServer> 
         List<String> second =
                 List.of("127.0.0.1:" + fabric.managers.get(1).settings().port());
         return ManagerApiClientFactory.forOperator(
-                        new OperatorCredentialFile(admin.cluster(), second, admin.authority(), idToken))
+                        new OperatorCredentialFile(admin.cluster(), second, admin.caCertificate(), idToken))
                 .call(method, path, null, String.class);
     }
 
@@ -50,7 +50,7 @@ class KeycloakSignInTest extends AbstractProviderSignInTest<KeycloakTestServer> 
         apply(provider.issuer(), PUBLIC);
         assertContains("m2 can use", doctor());
         String genuine = provider.idToken(pki, "staff", KeycloakTestServer.PUBLIC_CLIENT, "bob");
-        assertTrue(callSecondManager(genuine, "GET", "/v1/session").contains("\"access\":\"viewer\""));
+        assertTrue(callSecondManager(genuine, "GET", "/v1/session").contains("\"role\":\"viewer\""));
         Executable delete = () -> callSecondManager(genuine, "DELETE", "/v1/identity-provider");
         assertEquals(403, assertThrows(ControlPlaneException.class, delete).status());
 

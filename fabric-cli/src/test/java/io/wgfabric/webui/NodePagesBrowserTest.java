@@ -22,7 +22,7 @@ class NodePagesBrowserTest extends BrowserTestBase {
     void nodePageFollowsNodeUntilAfterItsRemoval() throws Exception {
         NodeId id = join("gw-1");
         Node node = fabric.view().node(id).orElseThrow();
-        fabric.submit(new InternalCommand.OfferRoutes(id, List.of(Prefix.parse("192.168.7.0/24"))));
+        fabric.submit(new InternalCommand.AdvertiseRoutes(id, List.of(Prefix.parse("192.168.7.0/24"))));
         fabric.submit(new InternalCommand.UpdateNode(
                 id, new NodeEndpoints(List.of(Address.parse("2001:db8::7")), 4000, 4001), null));
         page.evaluate("() => location.assign('#nodes/gw-1')");
@@ -49,7 +49,7 @@ class NodePagesBrowserTest extends BrowserTestBase {
         assertTexts(".title .status", "removed");
         assertThat(page.locator(".title button")).hasCount(0);
         assertThat(page.locator(".audit tbody th")).containsText(new String[] {
-            "remove-node", "tag-node", "rename-node", "approve-routes", "update-node", "offer-routes", "join-node"
+            "remove-node", "tag-node", "rename-node", "approve-routes", "update-node", "advertise-routes", "join-node"
         });
 
         page.evaluate("() => location.assign('#nodes/unknown')");

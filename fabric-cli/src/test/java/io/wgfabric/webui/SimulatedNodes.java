@@ -104,8 +104,8 @@ final class SimulatedNodes implements AutoCloseable {
                         .filter(report -> report != null)
                         .toList();
         List<TunnelStatus> rotated = new ArrayList<>(reports);
-        Collections.rotate(rotated, -round * Heartbeat.MAX_PAIRS);
-        List<TunnelStatus> sample = rotated.subList(0, Math.min(reports.size(), Heartbeat.MAX_PAIRS));
+        Collections.rotate(rotated, -round * Heartbeat.MAX_TUNNELS);
+        List<TunnelStatus> sample = rotated.subList(0, Math.min(reports.size(), Heartbeat.MAX_TUNNELS));
         long newest = reports.stream()
                 .filter(report -> report.handshakeSeconds() != null)
                 .mapToLong(report -> report.handshakeSeconds())

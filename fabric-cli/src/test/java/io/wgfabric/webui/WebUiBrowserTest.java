@@ -13,7 +13,7 @@ import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import com.microsoft.playwright.options.AriaRole;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.security.AccessLevel;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.manager.internal.devices.QrDecoder;
 import io.wgfabric.manager.internal.rest.messages.ApiResponses;
@@ -222,7 +222,7 @@ class WebUiBrowserTest {
             threeManagers.managers.get(2).close();
 
             assertThat(BrowserTestActions.row(page, "m3").first()).containsText("unreachable");
-            assertThat(page.locator(".trouble li.grave"))
+            assertThat(page.locator(".issues li.grave"))
                     .containsText("m3 is a manager that is not participating in Raft");
             assertThat(page.locator("#alarm")).hasText("1 issue needs attention");
         }
@@ -235,7 +235,7 @@ class WebUiBrowserTest {
                 browser,
                 HeadlessBrowser.DisplayProfile.LIGHT,
                 fabric.port(),
-                fabric.createOperator(AccessLevel.VIEWER));
+                fabric.createOperator(OperatorRole.VIEWER));
         assertThat(page.locator("#who")).containsText("(viewer)");
         for (String view : BrowserTestActions.VIEWS) {
             BrowserTestActions.navigate(page, view);
@@ -323,7 +323,7 @@ class WebUiBrowserTest {
                                 "{\"id\":\"%s\",\"name\":\"p%d\",\"status\":\"online\",\"role\":\"peer\",\"peers\":999}"
                                         .formatted(NodeId.of(number), number)))));
         page.route(
-                url -> url.endsWith("/v1/nodes/" + NodeId.of(7) + "/pairs"),
+                url -> url.endsWith("/v1/nodes/" + NodeId.of(7) + "/tunnels"),
                 route -> route.fulfill(listResponse(IntStream.range(0, 1_000)
                         .filter(number -> number != 7)
                         .mapToObj(number ->
@@ -343,7 +343,7 @@ class WebUiBrowserTest {
         assertThat(rows.first()).containsText("p7 – p999unreachable");
         assertThat(rows.nth(1)).containsText("p7 – p8relayed via p1 (UDP)");
         assertThat(page.locator("caption").first()).containsText("999 pairs (849 more not shown)");
-        assertFalse(requestedPaths.contains("/v1/mesh/pairs"), requestedPaths.toString());
+        assertFalse(requestedPaths.contains("/v1/mesh/tunnels"), requestedPaths.toString());
     }
 
     private static Route.FulfillOptions listResponse(Stream<String> items) {

@@ -56,7 +56,7 @@ public interface Ipam {
     CompletionStage<AddressStatus> reserve(Actor actor, RequestId request, Address address, NodeName name);
 
     /**
-     * Deletes the reservation of an address or, if it has none, ends its cool-down. A lease ends only when its node is
+     * Deletes the reservation of an address or, if it has none, ends its cooldown. A lease ends only when its node is
      * removed. Rejected with {@code INVALID} if no pool can allocate the address, {@code ADDRESS_TAKEN} if a node or a
      * token holds it without a reservation, and {@code ADDRESS_UNKNOWN} if it is already free.
      */

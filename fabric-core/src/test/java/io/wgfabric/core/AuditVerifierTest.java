@@ -34,13 +34,13 @@ class AuditVerifierTest {
     @BeforeEach
     void createEntries() {
         for (int i = 0; i < 4; i++) {
-            Command command = new InternalCommand.RecordRefusal("join", CommandRejection.Reason.TOKEN_EXPIRED, 1);
+            Command command = new InternalCommand.RecordRejection("join", CommandRejection.Reason.TOKEN_EXPIRED, 1);
             embedded.fabric()
                     .submit(Actor.system("test"), new RequestId("r" + i), command)
                     .toCompletableFuture()
                     .join();
         }
-        entries = embedded.fabric().view().routineAudit();
+        entries = embedded.fabric().view().nodeAudit();
     }
 
     private static @Nullable String firstError(Bytes start, List<AuditEntry> list) {
@@ -75,7 +75,7 @@ class AuditVerifierTest {
                 e.revision(),
                 e.time(),
                 e.actor(),
-                e.request(),
+                e.requestId(),
                 e.action(),
                 e.subject(),
                 e.outcome(),

@@ -131,7 +131,7 @@ class EmbeddedFabricTest {
         JoinRequest good = request(token.text(), "a", "j1");
         Bytes csr = Bytes.of(new byte[] {1});
         JoinRequest bad = new JoinRequest(
-                good.request(), good.token(), good.role(), good.name(), good.keys(), good.endpoints(), null, csr);
+                good.requestId(), good.token(), good.role(), good.name(), good.keys(), good.endpoints(), null, csr);
         CompletionException thrown = assertThrows(CompletionException.class, () -> join(bad));
         CommandRejectedException rejected = assertInstanceOf(CommandRejectedException.class, thrown.getCause());
         assertEquals(Reason.INVALID, rejected.rejection().reason());
@@ -163,7 +163,7 @@ class EmbeddedFabricTest {
     @Test
     void stateContainsNoPlaintextPrivateKeys() {
         String state = new String(StateCodec.encode(((ReplicatedStateView) view()).state()), StandardCharsets.UTF_8);
-        assertTrue(state.contains("authority-key"));
+        assertTrue(state.contains("ca-key"));
         // The Base64 prefixes of DER-encoded PKCS #8 keys.
         assertFalse(state.contains("MIGHAgEA") || state.contains("MC4CAQAw") || state.contains("MEECAQAw"), state);
     }
@@ -382,7 +382,7 @@ class EmbeddedFabricTest {
                             new Revision(4_500),
                             replicated.digestView().orElseThrow().stateVersion().revision());
                 }
-                Command command = new InternalCommand.RecordRefusal("join", Reason.TOKEN_EXPIRED, 1);
+                Command command = new InternalCommand.RecordRejection("join", Reason.TOKEN_EXPIRED, 1);
                 var unused = replicated
                         .submit(APPLICATION, new RequestId("r" + i), command)
                         .toCompletableFuture()

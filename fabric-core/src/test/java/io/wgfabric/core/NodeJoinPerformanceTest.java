@@ -31,11 +31,11 @@ import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.Command.SetHub;
-import io.wgfabric.core.internal.command.Command.SetMeshPolicy;
+import io.wgfabric.core.internal.command.Command.SetMeshSettings;
 import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
-import io.wgfabric.core.internal.state.InternalCommand.OfferRoutes;
+import io.wgfabric.core.internal.state.InternalCommand.AdvertiseRoutes;
 import io.wgfabric.protocol.internal.crypto.Certificates;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
 import io.wgfabric.protocol.internal.crypto.SecretCipher;
@@ -235,9 +235,9 @@ class NodeJoinPerformanceTest {
     @Test
     void spokeJoinCostIsIndependentOfSpokeCount() {
         NodeId hub = join(List.of(PUBLIC_ADDRESS));
-        submit(new OfferRoutes(hub, POOLS));
+        submit(new AdvertiseRoutes(hub, POOLS));
         submit(new SetHub(hub, true));
-        submit(new SetMeshPolicy(new MeshSettings(Topology.HUB, null)));
+        submit(new SetMeshSettings(new MeshSettings(Topology.HUB, null)));
         double small = allocationPerJoin(SMALL_CLUSTER);
         double large = allocationPerJoin(LARGE_CLUSTER);
         assertAtMost(1.1 * small, large, "bytes allocated by the manager (small cluster: " + small + ")");
@@ -246,7 +246,7 @@ class NodeJoinPerformanceTest {
     @Test
     void concurrentJoinsShareOneSignedNetmap() {
         NodeId node = join(List.of(PUBLIC_ADDRESS));
-        submit(new OfferRoutes(node, POOLS));
+        submit(new AdvertiseRoutes(node, POOLS));
         FabricStateView earlier = fabric.fabric().view();
         PublishedNetmap published = published();
         submit(new SetHub(node, true));
@@ -263,12 +263,12 @@ class NodeJoinPerformanceTest {
     @Test
     void policyChangeSignsOnlyAffectedNetmaps() {
         NodeId hub = join(List.of(PUBLIC_ADDRESS));
-        submit(new OfferRoutes(hub, POOLS));
+        submit(new AdvertiseRoutes(hub, POOLS));
         submit(new SetHub(hub, true));
         for (int size : new int[] {10, 100, 1_000}) {
             growTo(size);
             for (Topology topology : List.of(Topology.MESH, Topology.HUB)) {
-                submit(new SetMeshPolicy(new MeshSettings(topology, null)));
+                submit(new SetMeshSettings(new MeshSettings(topology, null)));
                 Map<NodeId, PublishedNetmap> before = allowPort("tcp/80");
                 long signaturesBefore = fabric.keyring().signer().signatureCount();
                 IntSummaryStatistics bytes = allowPort("tcp/443").entrySet().stream()

@@ -360,7 +360,7 @@ public final class EmbeddedManager implements AutoCloseable {
                 ServerSettings unused) {
             RestApiDependencies context = restService.context();
             EmbeddedFabric embedded = new DefaultEmbeddedFabric(
-                    context.fabric(), context.keyring(), context.netmaps(), context.refusals(), context.admission());
+                    context.fabric(), context.keyring(), context.netmaps(), context.rejections(), context.admission());
             if (authorizer != null) {
                 embedded.setAuthorizer(authorizer);
             }

@@ -122,8 +122,8 @@ final class ConfigVerifierTest extends InMemoryFabricTestBase {
     @Test
     void rejectsRetiredSigningKey() {
         NetmapSigner stolen = keyring.signer();
-        rotate(SigningKeyType.CONFIG);
-        submit(new Command.RetireSigningKey(SigningKeyType.CONFIG, 1));
+        rotate(SigningKeyType.NETMAP);
+        submit(new Command.RetireSigningKey(SigningKeyType.NETMAP, 1));
         assertAcceptsCurrent(verifier);
         assertInvalid(
                 verifier,
@@ -133,11 +133,11 @@ final class ConfigVerifierTest extends InMemoryFabricTestBase {
 
     @Test
     void followsCaRotation() {
-        rotate(SigningKeyType.AUTHORITY);
+        rotate(SigningKeyType.CA);
         assertAcceptsCurrent(verifier);
         assertAcceptsCurrent(new ConfigVerifier(await(fabric.configs().caPin()), box.id(), clock));
 
-        submit(new Command.RetireSigningKey(SigningKeyType.AUTHORITY, 1));
+        submit(new Command.RetireSigningKey(SigningKeyType.CA, 1));
         assertAcceptsCurrent(verifier);
         assertNotEquals(pin, verifier.caPin());
         assertEquals(await(fabric.configs().caPin()), verifier.caPin());

@@ -71,7 +71,7 @@ final class ConfigWatchTest extends InMemoryFabricTestBase {
     @Test
     void deliversNewSignatureAfterKeyRotation() throws InterruptedException {
         watch(box);
-        rotate(SigningKeyType.CONFIG);
+        rotate(SigningKeyType.NETMAP);
         assertEquals(config(box), received.take());
     }
 

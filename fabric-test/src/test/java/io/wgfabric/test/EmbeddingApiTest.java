@@ -121,7 +121,7 @@ class EmbeddingApiTest {
                 List.of(tenantAddresses),
                 filter.stream().map(rule -> Set.copyOf(rule.from())).toList());
         assertEquals(2, fabric.tenant("acme").nodes().size());
-        assertInstanceOf(CommandOutcome.Rejected.class, submit(new Command.SetMeshPolicy(MeshSettings.DEFAULT)));
+        assertInstanceOf(CommandOutcome.Rejected.class, submit(new Command.SetMeshSettings(MeshSettings.DEFAULT)));
     }
 
     @Test

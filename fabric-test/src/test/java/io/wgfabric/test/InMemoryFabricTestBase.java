@@ -81,7 +81,7 @@ abstract class InMemoryFabricTestBase {
 
     final Node joinHub() {
         Node hub = join("hub", "192.0.2.1");
-        submit(new InternalCommand.OfferRoutes(hub.id(), List.of(POOL)));
+        submit(new InternalCommand.AdvertiseRoutes(hub.id(), List.of(POOL)));
         submit(new Command.SetHub(hub.id(), true));
         return hub;
     }
@@ -106,7 +106,7 @@ abstract class InMemoryFabricTestBase {
     /** Replaces the first generation of a signing key with the second, which is not yet the only trusted one. */
     final void rotate(SigningKeyType key) {
         await(new SigningKeyRotation(replica, keyring, view -> sealingKey, clock).rotate(SHOP, newRequestId(), key));
-        submit(new InternalCommand.UseSigningKey(key, 2));
+        submit(new InternalCommand.ActivateSigningKey(key, 2));
     }
 
     /** Halts the replica by committing an entry that it cannot decode. */

@@ -23,7 +23,7 @@ final class IpamTest extends InMemoryFabricTestBase {
     private final Ipam ipam = fabric.ipam();
 
     @Test
-    void addressPassesThroughReservationLeaseAndCoolDown() {
+    void addressPassesThroughReservationLeaseAndCooldown() {
         assertEquals(
                 State.RESERVED,
                 await(ipam.reserve(SHOP, newRequestId(), ADDRESS, DB)).state());
@@ -43,7 +43,7 @@ final class IpamTest extends InMemoryFabricTestBase {
         assertRejected(Reason.ADDRESS_TAKEN, "remove the node", ipam.release(SHOP, newRequestId(), ADDRESS));
 
         submit(new Command.RemoveNode(db.id(), "retired"));
-        assertEquals(State.RESTING, await(ipam.status(ADDRESS)).state());
+        assertEquals(State.COOLDOWN, await(ipam.status(ADDRESS)).state());
         assertEquals(
                 State.FREE, await(ipam.release(SHOP, newRequestId(), ADDRESS)).state());
         assertRejected(Reason.ADDRESS_UNKNOWN, "not reserved", ipam.release(SHOP, newRequestId(), ADDRESS));

@@ -49,7 +49,7 @@ final class NodeConfigTest extends InMemoryFabricTestBase {
     }
 
     private void approveRoute(Node router, String subnet) {
-        submit(new InternalCommand.OfferRoutes(router.id(), List.of(Prefix.parse(subnet))));
+        submit(new InternalCommand.AdvertiseRoutes(router.id(), List.of(Prefix.parse(subnet))));
         submit(new Command.ApproveRoutes(router.id(), List.of(Prefix.parse(subnet))));
     }
 
@@ -117,7 +117,7 @@ final class NodeConfigTest extends InMemoryFabricTestBase {
         Node hub = joinHub();
         Node box = join("box");
         join("other", "192.0.2.3");
-        submit(new Command.SetMeshPolicy(new MeshSettings(Topology.HUB, null)));
+        submit(new Command.SetMeshSettings(new MeshSettings(Topology.HUB, null)));
 
         NodeConfig config = config(box);
         assertEquals("""

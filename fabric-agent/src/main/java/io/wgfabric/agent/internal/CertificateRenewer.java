@@ -161,7 +161,7 @@ public final class CertificateRenewer {
         String path = "/v1/nodes/" + identity.node() + "/certificate";
         CertificateResponse response = client.call("POST", path, request, CertificateResponse.class);
         X509Certificate renewed = Certificates.decode(response.certificate());
-        TrustBundle trustBundle = store.trustBundle().update(response.authorities(), clock.instant());
+        TrustBundle trustBundle = store.trustBundle().update(response.trustBundle(), clock.instant());
         validate(renewed, stored, trustBundle);
         store.saveTrustBundleIfNewer(trustBundle);
         store.saveCertificate(Certificates.encode(renewed));

@@ -155,7 +155,7 @@ final class DesiredTunnelStateFactory {
         if (pair.generation() == 0) {
             return PresharedKey.NONE;
         }
-        return key(self, keys, slot).publicKey().equals(pair.own()) ? pskLookup.apply(pair) : null;
+        return key(self, keys, slot).publicKey().equals(pair.ownKey()) ? pskLookup.apply(pair) : null;
     }
 
     private static DesiredPeer onDemandPeer(

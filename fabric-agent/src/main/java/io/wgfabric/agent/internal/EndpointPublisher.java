@@ -188,7 +188,7 @@ final class EndpointPublisher {
     private void send(NodeEndpoints endpoints) {
         try {
             var request = new UpdateEndpointsRequest(endpoints, null);
-            client.call("PUT", "/v1/nodes/" + identity.node() + "/reach", request, Void.class);
+            client.call("PUT", "/v1/nodes/" + identity.node() + "/endpoints", request, Void.class);
         } catch (ControlPlaneException e) {
             // This can happen, for example, while some managers cannot parse the request yet.
             boolean warn = e.is(ApiProblemType.NODE_IN_TWO_PLACES)

@@ -48,19 +48,19 @@ public final class HostSettingsStore {
 
     record ExitNodeSetting(@Nullable NodeId node) {}
 
-    private record RouteList(List<Prefix> networks) {}
+    private record RouteList(List<Prefix> routes) {}
 
-    private record QuarantineState(String why) {}
+    private record QuarantineState(String reason) {}
 
     private record FilterError(String message) {}
 
-    private record DnsSetting(boolean on) {}
+    private record DnsSetting(boolean enabled) {}
 
     /**
      * The IP forwarding sysctls that the agent has enabled. Valid only for the system boot whose ID is
-     * {@code boot}.
+     * {@code bootId}.
      */
-    private record ForwardingState(String boot, Set<String> families) {}
+    private record ForwardingState(String bootId, Set<String> families) {}
 
     Optional<ExitNodeSetting> exitNode() throws IOException {
         return directory.readIfExists(NodeDataFileName.EXIT_NODE, ExitNodeSetting.class);
@@ -117,7 +117,7 @@ public final class HostSettingsStore {
     private List<Prefix> readRoutes(NodeDataFileName file) throws IOException {
         return directory
                 .readIfExists(file, RouteList.class)
-                .map(RouteList::networks)
+                .map(RouteList::routes)
                 .orElse(List.of());
     }
 
@@ -125,7 +125,7 @@ public final class HostSettingsStore {
     boolean isDnsEnabled() throws IOException {
         return directory
                 .readIfExists(NodeDataFileName.DNS, DnsSetting.class)
-                .map(DnsSetting::on)
+                .map(DnsSetting::enabled)
                 .orElse(true);
     }
 
@@ -146,7 +146,7 @@ public final class HostSettingsStore {
     public Optional<String> quarantineReason() throws IOException {
         return directory
                 .readIfExists(NodeDataFileName.QUARANTINE, QuarantineState.class)
-                .map(QuarantineState::why);
+                .map(QuarantineState::reason);
     }
 
     /** Stores why this node is quarantined, or deletes the record if the reason is null. */
@@ -194,7 +194,7 @@ public final class HostSettingsStore {
             public Set<String> load() throws IOException {
                 try {
                     ForwardingState saved = directory.read(NodeDataFileName.FORWARDING, ForwardingState.class);
-                    return saved.boot().equals(boot()) ? saved.families() : Set.of();
+                    return saved.bootId().equals(boot()) ? saved.families() : Set.of();
                 } catch (NoSuchFileException e) {
                     return Set.of();
                 }

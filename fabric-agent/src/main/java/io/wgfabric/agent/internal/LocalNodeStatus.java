@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The status of the local node, which can be read without a manager or a running agent.
  *
- * @param exit the exit node in use, or null if the host uses its own default route
+ * @param exitNode the exit node in use, or null if the host uses its own default route
  * @param warnings one line for each problem found on this host
  * @param denied the connections that the access policy has recently denied on this node
  * @param declinedRoutes the ranges in which this host declines subnet routes
@@ -59,7 +59,7 @@ public record LocalNodeStatus(
         String backend,
         boolean up,
         List<PeerStatus> peers,
-        @Nullable ExitNodeStatus exit,
+        @Nullable ExitNodeStatus exitNode,
         List<String> warnings,
         List<DropStatistics.DeniedConnection> denied,
         List<Prefix> declinedRoutes,
@@ -68,14 +68,14 @@ public record LocalNodeStatus(
      * The status of the selected exit node.
      *
      * @param name null if the node is no longer in the netmap
-     * @param carries the default routes currently sent to it; empty while it is unreachable or not approved
+     * @param routes the default routes currently sent to it; empty while it is unreachable or not approved
      */
-    public record ExitNodeStatus(NodeId node, @Nullable NodeName name, List<Prefix> carries) {}
+    public record ExitNodeStatus(NodeId node, @Nullable NodeName name, List<Prefix> routes) {}
 
     /**
      * The status of a peer as reported by the WireGuard interfaces.
      *
-     * @param plane the WireGuard interface, main or spare, that carries the peer's traffic
+     * @param slot the WireGuard interface, main or spare, that carries the peer's traffic
      * @param via the relay or hub; null for other paths
      * @param transport how this node reaches the relay; null unless the path is relayed
      * @param endpoint the endpoint of the direct session, even if it carries no traffic; null before the first
@@ -88,7 +88,7 @@ public record LocalNodeStatus(
             NodeName name,
             NodeRole role,
             List<Address> addresses,
-            InterfaceSlot plane,
+            InterfaceSlot slot,
             TunnelPath path,
             @Nullable NodeName via,
             TunnelStatus.@Nullable Transport transport,
@@ -250,7 +250,7 @@ public record LocalNodeStatus(
                 backend,
                 up,
                 peers,
-                exit,
+                exitNode,
                 all,
                 denied,
                 declinedRoutes,

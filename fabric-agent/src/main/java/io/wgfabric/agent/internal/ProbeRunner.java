@@ -78,7 +78,7 @@ final class ProbeRunner {
             loop.requestFullPass();
             Thread.sleep(PATH_READ_INTERVAL_MILLIS);
             tunnel = reporter.status().stats().reports().stream()
-                    .filter(report -> report.other().equals(peer))
+                    .filter(report -> report.peer().equals(peer))
                     .findFirst()
                     .orElse(null);
         }

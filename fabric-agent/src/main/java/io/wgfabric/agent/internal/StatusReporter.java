@@ -375,13 +375,13 @@ final class StatusReporter {
                 renewer.caGeneration(),
                 verified != null && verified.stateVersion().equals(current.applied()) ? verified.digest() : null,
                 receiver.rejectedCount(),
-                current.awaited(),
+                current.pendingHandshakes(),
                 pairs,
                 reason.isEmpty() ? null : reason.substring(0, Math.min(reason.length(), Heartbeat.MAX_REASON_LENGTH)),
                 duty == null
                         ? null
                         : new Heartbeat.ForwardingReport(
-                                SubnetReachabilityChecker.unreachable(duty.networks()), gateway.report()),
+                                SubnetReachabilityChecker.unreachable(duty.subnets()), gateway.report()),
                 filter.exitSubnets().isEmpty()
                         ? null
                         : filter.exitSubnets().stream()
@@ -417,8 +417,8 @@ final class StatusReporter {
     private HeartbeatResponse handleResponse(String manager, String body) {
         HeartbeatResponse response =
                 JsonRecordCodec.readTolerant(body.getBytes(StandardCharsets.UTF_8), HeartbeatResponse.class);
-        duty = response.duty();
-        gateway.setDialTargets(duty == null ? List.of() : duty.calls());
+        duty = response.monitoring();
+        gateway.setDialTargets(duty == null ? List.of() : duty.devicesToContact());
         endpoints.onObserved(manager, response.seen());
         if (paths.isOnDemand()) {
             paths.setStaticPeers(response.staticPeers());

@@ -118,7 +118,7 @@ public final class VerifiedNetmapStore {
      * instead.
      */
     private void updateTrustBundle(Netmap netmap) throws IOException {
-        TrustBundle next = netmap.authorities() == null ? null : verifier.trustBundleAfter(netmap);
+        TrustBundle next = netmap.trustBundle() == null ? null : verifier.trustBundleAfter(netmap);
         if (next != null
                 && identityStore.identity().role() == NodeRole.PEER
                 && !next.equals(identityStore.trustBundle())) {

@@ -82,7 +82,7 @@ class ChangedPeerTrackerTest {
                 mtu,
                 List.of(),
                 members,
-                null,
+                1,
                 null,
                 null,
                 null,

@@ -128,7 +128,7 @@ class DesiredTunnelStateFactoryTest {
                 member(5, WireGuardKeys.generate().publicKeys(), List.of(), null));
         Netmap mesh = netmap();
         Netmap netmap = new Netmap(
-                mesh.cluster(), 1, mesh.revision(), mesh.mtu(), mesh.pools(), members, null, null, topology, null);
+                mesh.cluster(), 1, mesh.revision(), mesh.mtu(), mesh.pools(), members, 1, null, topology, null);
         for (Member self : members) {
             assertEquals(
                     DesiredTunnelStateFactory.of(netmap, self, ownKeys).peers().stream()
@@ -299,7 +299,7 @@ class DesiredTunnelStateFactoryTest {
         Member self = member(1, ownKeys.publicKeys().withGeneration(ownGeneration), underlay(1), null);
         Member other = member(2, otherKeys.withGeneration(peerGeneration), underlay(2), null);
         Function<PeerPair, @Nullable PresharedKey> psks =
-                pair -> known && pair.node().equals(other.id()) ? testPsk(pair.generation()) : null;
+                pair -> known && pair.peer().equals(other.id()) ? testPsk(pair.generation()) : null;
         LocalContext context = new LocalContext(Map.of(other.id(), DIRECT), null, 1400, List.of(), null, psks);
         DesiredWireGuardState network = DesiredTunnelStateFactory.of(netmap(self, other), self, ownKeys, context);
         return network.peers().get(0).mainPsk();

@@ -194,11 +194,11 @@ class KeyRotationCrashTest {
         }
 
         private static PresharedKey derived(PeerPair pair) {
-            boolean inOrder = pair.own().compareTo(pair.other()) < 0;
+            boolean inOrder = pair.ownKey().compareTo(pair.peerKey()) < 0;
             return PresharedKey.of(Bytes.sha256(
                             new byte[] {(byte) pair.generation()},
-                            (inOrder ? pair.own() : pair.other()).bytes(),
-                            (inOrder ? pair.other() : pair.own()).bytes())
+                            (inOrder ? pair.ownKey() : pair.peerKey()).bytes(),
+                            (inOrder ? pair.peerKey() : pair.ownKey()).bytes())
                     .toArray());
         }
 
@@ -323,7 +323,7 @@ class KeyRotationCrashTest {
 
         private void advance(Member member) {
             KeyRotation rotation = member.rotation();
-            if (rotation != null && allConverged(rotation.since())) {
+            if (rotation != null && allConverged(rotation.phaseRevision())) {
                 if (rotation.phase() == Phase.MOVE_OUT) {
                     updateMember(member, Phase.REKEY_MAIN, null);
                 } else if (rotation.phase() == Phase.MOVE_BACK) {

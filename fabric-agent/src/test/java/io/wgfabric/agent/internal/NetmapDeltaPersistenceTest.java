@@ -183,7 +183,7 @@ class NetmapDeltaPersistenceTest {
                 restarted.acceptDelta(delta(expected, 9));
                 assertEquals(9, currentRevision(restored()), "delta appended after truncation to " + length + " bytes");
             }
-            Files.deleteIfExists(directory.resolve("seen.json"));
+            Files.deleteIfExists(directory.resolve("latest-version.json"));
         }
     }
 

@@ -71,7 +71,7 @@ public final class TestFixtures {
 
     public static Netmap netmapOf(
             List<Prefix> pools, List<Member> members, Topology topology, Netmap.@Nullable SpokeConfig spoke) {
-        return new Netmap(ClusterId.of(1), 1, new Revision(5), 1420, pools, members, null, null, topology, spoke);
+        return new Netmap(ClusterId.of(1), 1, new Revision(5), 1420, pools, members, 1, null, topology, spoke);
     }
 
     public static ObservedInterfaceState upInterface(@Nullable PublicKey key, Map<PublicKey, ObservedPeerState> peers) {

@@ -84,7 +84,7 @@ class TrustBundleUpdateTest {
 
     private String netmap(long revision, CertificateAuthority issuer, TrustBundle chain, TrustBundle listed) {
         Netmap netmap = new Netmap(
-                CLUSTER, 1, new Revision(revision), 1420, List.of(), List.of(), null, listed.entries(), null, null);
+                CLUSTER, 1, new Revision(revision), 1420, List.of(), List.of(), 1, listed.entries(), null, null);
         var certificate = issuer.issueNetmapSigner(CLUSTER, 1, signingKey.getPublic(), now);
         return new NetmapSigner(signingKey.getPrivate(), certificate, chain).sign(netmap);
     }
@@ -117,7 +117,7 @@ class TrustBundleUpdateTest {
     void storesNetmapBeforeTrustBundle() throws IOException {
         netmapStore(store).accept(netmap(2, newCa, active, active));
         String last = netmap(3, newCa, retired, retired);
-        Path blocker = store.directory().resolve("authorities.json.new").resolve("blocker");
+        Path blocker = store.directory().resolve("trust-bundle.json.new").resolve("blocker");
         Files.createDirectories(blocker);
         assertThrows(IOException.class, () -> netmapStore(store).accept(last));
 
@@ -160,7 +160,7 @@ class TrustBundleUpdateTest {
 
     @Test
     void reportsCorruptTrustBundleFile() throws IOException {
-        Files.writeString(store.directory().resolve("authorities.json"), "[]");
+        Files.writeString(store.directory().resolve("trust-bundle.json"), "[]");
         assertFailsWith(IOException.class, "corrupt", store.identityStore()::trustBundle);
     }
 }

@@ -80,7 +80,7 @@ class VerifiedNetmapStoreTest {
         for (long receiver = 1; receiver <= 2; receiver++) {
             Netmap.SpokeConfig spoke = new Netmap.SpokeConfig(NodeId.of(receiver), List.of());
             String signed = signer.sign(new Netmap(
-                    CLUSTER, 1, new Revision(receiver), 1420, List.of(), List.of(), null, null, Topology.HUB, spoke));
+                    CLUSTER, 1, new Revision(receiver), 1420, List.of(), List.of(), 1, null, Topology.HUB, spoke));
             if (receiver == 1) {
                 netmapStore.accept(signed);
             } else {

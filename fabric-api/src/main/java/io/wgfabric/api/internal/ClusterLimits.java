@@ -42,7 +42,7 @@ public final class ClusterLimits {
     /** The maximum number of audit log entries kept for automatic or node-initiated changes. */
     public static final int MAX_ROUTINE_AUDIT_ENTRIES = 2_000;
     /** The delay before the address of a removed node can be allocated to another node. */
-    public static final Duration ADDRESS_COOL_DOWN = Duration.ofHours(1);
+    public static final Duration ADDRESS_COOLDOWN = Duration.ofHours(1);
     /** How long an ephemeral node can be offline before it is removed, unless its token says otherwise. */
     public static final Duration DEFAULT_EPHEMERAL_GRACE = Duration.ofMinutes(5);
     /** The shortest configurable time for which an ephemeral node can be offline before it is removed. */

@@ -84,12 +84,12 @@ public enum MessageCode {
     RELEASE_BLOCKED_BY_NODE("address %s belongs to node %s; remove the node to free it"),
     RELEASE_BLOCKED_BY_TOKEN("address %s is reserved for token %s; revoke the token to free it"),
     ADDRESS_NOT_RESERVED("cannot release address %s: it is not reserved; see 'fabric ipam list'"),
-    COOL_DOWN_SKIPPED("skipped the cool-down until %s"),
+    COOLDOWN_SKIPPED("skipped the cooldown until %s"),
     ADDRESS_NOT_ASSIGNABLE("address %s is the network or broadcast address of its pool; choose another"),
     ADDRESS_OUTSIDE_POOLS("address %s is not in any address pool; see 'fabric ipam list'"),
     ADDRESS_UNAVAILABLE_RESERVED("address %s is reserved for node %s; choose another"),
     ADDRESS_UNAVAILABLE_HELD("address %s is reserved for token %s until %s; choose another"),
-    ADDRESS_IN_COOL_DOWN("address %s was recently released and cannot be reused until %s; choose another"),
+    ADDRESS_IN_COOLDOWN("address %s was recently released and cannot be reused until %s; choose another"),
 
     // Devices and gateways
     GATEWAYS_SET("%s at %s, key %s%s"),

@@ -10,13 +10,13 @@ import org.jspecify.annotations.Nullable;
  * many: {@code NODE SECONDS} for a direct path, {@code NODE udp RELAY} or {@code NODE tls RELAY} for a relayed one,
  * {@code NODE via HUB}, and {@code NODE -} if the peer is unreachable.
  *
- * @param other the peer
+ * @param peer the peer
  * @param handshakeSeconds the age of the latest handshake; null unless the path is direct
  * @param via the relay or hub; null for other paths
  * @param transport how the reporting node reaches the relay; null unless the path is relayed
  */
 public record TunnelStatus(
-        NodeId other,
+        NodeId peer,
         @Nullable Long handshakeSeconds,
         @Nullable NodeId via,
         @Nullable Transport transport) {
@@ -37,7 +37,7 @@ public record TunnelStatus(
     }
 
     public TunnelStatus {
-        Objects.requireNonNull(other);
+        Objects.requireNonNull(peer);
         if (via == null ? transport != null : handshakeSeconds != null) {
             throw new IllegalArgumentException(FORMAT_ERROR);
         }
@@ -45,7 +45,7 @@ public record TunnelStatus(
             throw new IllegalArgumentException(
                     "the time since the last WireGuard handshake must be 0 to " + MAX_SECONDS + " seconds");
         }
-        if (other.equals(via) && transport == null) {
+        if (peer.equals(via) && transport == null) {
             throw new IllegalArgumentException("a peer cannot be its own hub");
         }
     }
@@ -112,8 +112,8 @@ public record TunnelStatus(
     @Override
     public String toString() {
         if (via != null) {
-            return other + " " + (transport == null ? VIA : transport.text()) + " " + via;
+            return peer + " " + (transport == null ? VIA : transport.text()) + " " + via;
         }
-        return other + " " + (handshakeSeconds == null ? UNREACHABLE : handshakeSeconds);
+        return peer + " " + (handshakeSeconds == null ? UNREACHABLE : handshakeSeconds);
     }
 }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param node the node that leases the address, or null
  * @param reservedFor the node name for which the address is reserved, or null
  * @param token the join token that holds it as a fixed address, while that token can still be used; otherwise null
- * @param usableFrom when the cool-down ends or the token expires, so that other nodes can get the address; null if
+ * @param usableFrom when the cooldown ends or the token expires, so that other nodes can get the address; null if
  *     neither applies or the address is reserved
  */
 public record AddressStatus(
@@ -34,9 +34,9 @@ public record AddressStatus(
         /** The address is reserved for a join token. The node that joins with that token gets it. */
         HELD,
         /**
-         * The address was released recently and is not reused until {@link ClusterLimits#ADDRESS_COOL_DOWN} has passed.
+         * The address was released recently and is not reused until {@link ClusterLimits#ADDRESS_COOLDOWN} has passed.
          */
-        RESTING,
+        COOLDOWN,
         /** The address can be allocated to any node. */
         FREE
     }

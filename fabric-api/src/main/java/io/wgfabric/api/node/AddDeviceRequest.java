@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param routes the subnets behind the device
  * @param sameSite whether other nodes may route to the same subnets
  * @param ttlSeconds the time after which the device is removed; absent for no expiry
- * @param exit whether the device routes all traffic through the gateways, which must then be exit nodes
+ * @param useExitNode whether the device routes all traffic through the gateways, which must then be exit nodes
  */
 public record AddDeviceRequest(
         NodeName name,
@@ -26,7 +26,7 @@ public record AddDeviceRequest(
         @Nullable List<Prefix> routes,
         @Nullable Boolean sameSite,
         @Nullable Long ttlSeconds,
-        @Nullable Boolean exit) {
+        @Nullable Boolean useExitNode) {
     public AddDeviceRequest {
         Objects.requireNonNull(name);
         tags = tags == null ? null : List.copyOf(tags);

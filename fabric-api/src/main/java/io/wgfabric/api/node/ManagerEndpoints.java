@@ -10,14 +10,14 @@ import org.jspecify.annotations.Nullable;
  * @param api the {@code HOST:PORT} of its REST API
  * @param replication the {@code HOST:PORT} for Raft replication
  * @param maxFeatureLevel the highest feature level that its software supports
- * @param key the public key with which secrets are encrypted for this manager, as an uncompressed P-256 point (SEC 1
+ * @param encryptionKey the public key with which secrets are encrypted for this manager, as an uncompressed P-256 point (SEC 1
  *     section 2.3.3); null if it has none
  */
 public record ManagerEndpoints(
         String api,
         String replication,
         int maxFeatureLevel,
-        @Nullable Bytes key) {
+        @Nullable Bytes encryptionKey) {
     /** The length of a manager's public key, in bytes. */
     public static final int KEY_BYTES = 65;
 
@@ -34,7 +34,7 @@ public record ManagerEndpoints(
         if (maxFeatureLevel < 1) {
             throw new IllegalArgumentException("a manager's feature level must be at least 1, got " + maxFeatureLevel);
         }
-        if (key != null && key.length() != KEY_BYTES) {
+        if (encryptionKey != null && encryptionKey.length() != KEY_BYTES) {
             throw new IllegalArgumentException("manager public key must be " + KEY_BYTES + " bytes");
         }
     }

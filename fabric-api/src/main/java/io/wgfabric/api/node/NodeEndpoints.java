@@ -27,10 +27,10 @@ public record NodeEndpoints(
      * A server-reflexive candidate (RFC 8445 section 5.1.1): the external address and port to which a NAT maps a node.
      *
      * @param endpoint the endpoint that a manager observes
-     * @param independent whether the NAT appears to use endpoint-independent mapping (RFC 4787 section 4.1); if not,
+     * @param endpointIndependent whether the NAT appears to use endpoint-independent mapping (RFC 4787 section 4.1); if not,
      *     the endpoint that one destination observes is of no use to another
      */
-    public record ReflexiveCandidate(Endpoint endpoint, boolean independent) {
+    public record ReflexiveCandidate(Endpoint endpoint, boolean endpointIndependent) {
         public ReflexiveCandidate {
             Objects.requireNonNull(endpoint);
         }

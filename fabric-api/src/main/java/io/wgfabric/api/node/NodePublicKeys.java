@@ -11,20 +11,21 @@ import org.jspecify.annotations.Nullable;
  *
  * @param main the key of the interface that normally carries traffic
  * @param spare the key of the interface that carries traffic during key rotation
- * @param mainGeneration the PSK generation of the main key; null for no PSK
- * @param spareGeneration the PSK generation of the spare key; null for no PSK
+ * @param mainPskGeneration the PSK generation of the main key; null for no PSK
+ * @param sparePskGeneration the PSK generation of the spare key; null for no PSK
  */
 public record NodePublicKeys(
         PublicKey main,
         PublicKey spare,
-        @Nullable Integer mainGeneration,
-        @Nullable Integer spareGeneration) {
+        @Nullable Integer mainPskGeneration,
+        @Nullable Integer sparePskGeneration) {
 
     public NodePublicKeys {
         Objects.requireNonNull(main);
         Objects.requireNonNull(spare);
 
-        if ((mainGeneration != null && mainGeneration < 1) || (spareGeneration != null && spareGeneration < 1)) {
+        if ((mainPskGeneration != null && mainPskGeneration < 1)
+                || (sparePskGeneration != null && sparePskGeneration < 1)) {
             throw new IllegalArgumentException("pre-shared key version must be at least 1");
         }
     }
@@ -57,7 +58,7 @@ public record NodePublicKeys(
 
     /** Returns the pre-shared key (PSK) version of a WireGuard interface. 0 if the interface uses no PSKs. */
     public int generation(InterfaceSlot slot) {
-        Integer generation = slot == InterfaceSlot.MAIN ? mainGeneration : spareGeneration;
+        Integer generation = slot == InterfaceSlot.MAIN ? mainPskGeneration : sparePskGeneration;
         return generation == null ? 0 : generation;
     }
 
@@ -65,8 +66,8 @@ public record NodePublicKeys(
     public NodePublicKeys withKey(InterfaceSlot slot, PublicKey key, int generation) {
         Integer storedGeneration = nullIfZero(generation);
         return slot == InterfaceSlot.MAIN
-                ? new NodePublicKeys(key, spare, storedGeneration, spareGeneration)
-                : new NodePublicKeys(main, key, mainGeneration, storedGeneration);
+                ? new NodePublicKeys(key, spare, storedGeneration, sparePskGeneration)
+                : new NodePublicKeys(main, key, mainPskGeneration, storedGeneration);
     }
 
     /**

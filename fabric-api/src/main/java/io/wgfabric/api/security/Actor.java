@@ -11,11 +11,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param kind the type of principal, which determines the meaning of {@code id}
  * @param id the principal's ID within that kind, 1 to {@link #MAX_LENGTH} characters; for a join, the token ID
- * @param from the network address that the request came from; empty if it originated in this process
+ * @param remoteAddress the network address that the request came from; empty if it originated in this process
  * @param user the signed-in user; null for other kinds
  */
 public record Actor(
-        Kind kind, String id, String from, @Nullable User user) {
+        Kind kind,
+        String id,
+        String remoteAddress,
+        @Nullable User user) {
     /** The maximum length of an ID or source address, in characters. */
     public static final int MAX_LENGTH = 64;
 
@@ -24,13 +27,13 @@ public record Actor(
         if (id.isEmpty() || id.length() > MAX_LENGTH) {
             throw new IllegalArgumentException("caller ID must be 1 to 64 characters long");
         }
-        if (from.length() > MAX_LENGTH) {
+        if (remoteAddress.length() > MAX_LENGTH) {
             throw new IllegalArgumentException("the caller's network address must be at most 64 characters long");
         }
     }
 
-    public Actor(Kind kind, String id, String from) {
-        this(kind, id, from, null);
+    public Actor(Kind kind, String id, String remoteAddress) {
+        this(kind, id, remoteAddress, null);
     }
 
     /**
@@ -39,14 +42,14 @@ public record Actor(
      * @param issuer the issuer URL of the identity provider
      * @param subject the {@code sub} claim
      * @param name a display name, which the user may be able to choose
-     * @param access the access level at the time of the request
+     * @param role the role at the time of the request
      */
-    public record User(String issuer, String subject, String name, AccessLevel access) {
+    public record User(String issuer, String subject, String name, OperatorRole role) {
         private static final int MAX_SUBJECT_LENGTH = 255;
         private static final int ID_DIGITS = 32;
 
         public User {
-            Objects.requireNonNull(access);
+            Objects.requireNonNull(role);
             if (issuer.length() > IdentityProvider.MAX_LENGTH
                     || name.length() > MAX_LENGTH
                     || !isValidSubject(subject)) {
@@ -81,21 +84,21 @@ public record Actor(
         /** An application that embeds the library. */
         APPLICATION,
         /** A user who signed in through the identity provider. */
-        PERSON
+        USER
     }
 
     public static Actor system(String id) {
         return new Actor(Kind.SYSTEM, id, "");
     }
 
-    /** Returns the actor for a signed-in user whose access level a manager has verified. */
+    /** Returns the actor for a signed-in user whose role a manager has verified. */
     public static Actor user(User user, String from) {
-        return new Actor(Kind.PERSON, user.id(), from, user);
+        return new Actor(Kind.USER, user.id(), from, user);
     }
 
     /** Returns the text to display: {@code ACCESS:NAME (SUBJECT)} for a user, and otherwise the ID. */
     public String label() {
-        return user == null ? id : user.access().text() + ":" + user.name() + " (" + user.subject() + ")";
+        return user == null ? id : user.role().text() + ":" + user.name() + " (" + user.subject() + ")";
     }
 
     public static Actor application(String id) {

@@ -95,8 +95,8 @@ public final class AccessPolicyCommand {
     private static String formatImpact(PolicyImpact effect) {
         return effect.pairs() == null
                 ? ""
-                : "This restricts traffic for " + effect.closed() + " of " + effect.pairs()
-                        + " node pairs and allows new traffic for " + effect.opened() + ".\n";
+                : "This restricts traffic for " + effect.pairsLosingAccess() + " of " + effect.pairs()
+                        + " node pairs and allows new traffic for " + effect.pairsGainingAccess() + ".\n";
     }
 
     @Command(
@@ -140,7 +140,7 @@ public final class AccessPolicyCommand {
             StringBuilder text = new StringBuilder(512);
             text.append("# version " + active.version() + ", set by " + active.by() + " at " + active.since() + '\n');
             for (UnfilteredNode node : active.unfiltered()) {
-                text.append("# " + node.name() + " does not enforce the policy: " + node.why() + '\n');
+                text.append("# " + node.name() + " does not enforce the policy: " + node.reason() + '\n');
             }
             return text.append(YamlCodec.format(policy)).toString();
         }
@@ -171,7 +171,7 @@ public final class AccessPolicyCommand {
         protected void run() throws IOException {
             printer.print(
                     client.api().explainPolicy(from, to, port),
-                    verdict -> (verdict.open() ? "allowed: " : "denied: ") + verdict.why() + '\n');
+                    verdict -> (verdict.allowed() ? "allowed: " : "denied: ") + verdict.reason() + '\n');
         }
     }
 

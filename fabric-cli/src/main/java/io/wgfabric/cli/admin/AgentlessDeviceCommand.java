@@ -230,7 +230,7 @@ public final class AgentlessDeviceCommand {
                 DeviceState state = Objects.requireNonNull(node.device());
                 table.row(
                         node.name(),
-                        NodeCommand.colorStatus(node.standing().status()),
+                        NodeCommand.colorStatus(node.lifecycle().status()),
                         node.addresses().get(0),
                         TableCellFormatter.text(state.gateway()),
                         TimeFormat.formatRelative(node.lastSeen(), now),
@@ -354,7 +354,7 @@ public final class AgentlessDeviceCommand {
     }
 
     private static String formatGateways(GatewayList gateways) {
-        GatewaySettings shared = gateways.shared();
+        GatewaySettings shared = gateways.settings();
         return shared == null
                 ? "No gateway nodes yet. They are set up when you first run 'fabric device add'.\n"
                 : "Gateways     " + TableCellFormatter.join(gateways.nodes()) + "\nEndpoint     " + shared.endpoint()

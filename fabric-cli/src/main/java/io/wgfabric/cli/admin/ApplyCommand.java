@@ -6,7 +6,7 @@ import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.policy.AccessPolicy;
-import io.wgfabric.api.security.AccessLevel;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.cli.output.ConfirmationPrompt;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.YamlCodec;
@@ -121,8 +121,8 @@ public final class ApplyCommand extends AbstractApiCommand {
     /** Checks that the caller will remain an admin. Losing that role would leave the file half applied. */
     private void requireRetainedAdmin(DeclarativeClusterConfig desired) throws IOException {
         SessionInfo session = client.api().getSignInOptions().value().session();
-        String admin = AccessLevel.ADMIN.text();
-        if (session == null || !session.access().equals(admin)) {
+        String admin = OperatorRole.ADMIN.text();
+        if (session == null || !session.role().equals(admin)) {
             throw new IOException("applying a file requires the admin role; select an admin credential with --context");
         }
         String name = session.name();
@@ -160,7 +160,7 @@ public final class ApplyCommand extends AbstractApiCommand {
     private Optional<Path> execute(ConfigChangePlan.Step step) throws IOException {
         if (step instanceof ConfigChangePlan.CreateOperatorStep create) {
             var unused = OperatorCredentialCommand.create(
-                    client.api(), create.name(), create.access(), credentialFile(create));
+                    client.api(), create.name(), create.role(), credentialFile(create));
             return Optional.of(credentialFile(create));
         }
         if (step instanceof ConfigChangePlan.CreateTokenStep create) {
@@ -175,7 +175,7 @@ public final class ApplyCommand extends AbstractApiCommand {
      */
     private Path createToken(CreateTokenRequest request) throws IOException {
         CreateTokenResponse created = client.api().createToken(request).value();
-        TokenId id = created.row().id();
+        TokenId id = created.info().id();
         Path tokenFile = Objects.requireNonNull(secretsDir).resolve(id + ".token");
         try {
             AtomicFiles.write(tokenFile, (created.token() + "\n").getBytes(StandardCharsets.US_ASCII));

@@ -237,10 +237,10 @@ public final class AuditCommand extends AbstractApiCommand {
         for (AuditEntryInfo entry : entries) {
             List<Object> row = new ArrayList<>(
                     List.of(entry.number(), entry.time(), entry.actor().label()));
-            Stream.of(entry.actor().from(), entry.action(), entry.subject(), entry.outcome(), entry.detail())
+            Stream.of(entry.actor().remoteAddress(), entry.action(), entry.subject(), entry.outcome(), entry.detail())
                     .forEach(cell -> row.add(TableCellFormatter.text(cell)));
             if (wide) {
-                row.addAll(List.of(entry.revision(), entry.request(), TableCellFormatter.text(entry.manager())));
+                row.addAll(List.of(entry.revision(), entry.requestId(), TableCellFormatter.text(entry.manager())));
             }
             table.row(row);
         }

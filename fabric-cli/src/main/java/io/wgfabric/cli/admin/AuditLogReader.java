@@ -19,7 +19,7 @@ final class AuditLogReader {
     private static final int PAGE_SIZE = 1_000;
 
     /** One line of an export file: an entry and the hash of its predecessor. */
-    record ExportLine(Bytes before, AuditEntryInfo entry) {
+    record ExportLine(Bytes previousHash, AuditEntryInfo entry) {
         String json() {
             return Json.mapper().writeValueAsString(this);
         }
@@ -45,7 +45,7 @@ final class AuditLogReader {
         AuditPage page;
         do {
             page = client.readAuditLog(nodeLog, cursor, PAGE_SIZE).value();
-            Bytes previousHash = page.before();
+            Bytes previousHash = page.previousHash();
             for (AuditEntryInfo entry : page.items()) {
                 verifyAndHandle(new ExportLine(previousHash, entry), handler);
                 previousHash = entry.hash();
@@ -71,7 +71,7 @@ final class AuditLogReader {
     }
 
     private void verifyAndHandle(ExportLine line, Consumer<ExportLine> handler) throws BrokenChainException {
-        String error = verifier.check(line.before(), line.entry().toEntry());
+        String error = verifier.check(line.previousHash(), line.entry().toEntry());
         if (error != null) {
             throw new BrokenChainException("audit log verification failed: " + error);
         }

@@ -41,11 +41,11 @@ public final class ClusterStatusCommand extends AbstractApiCommand {
                 out, "Leader", status.leader() == null ? null : status.leader().name());
         String staleNote = Boolean.TRUE.equals(status.stale()) ? " (stale: not confirmed by a quorum)" : "";
         appendField(out, "Revision", status.revision() + staleNote);
-        appendField(out, "Feature level", status.level() + upgradeHint(managers));
+        appendField(out, "Feature level", status.featureLevel() + upgradeHint(managers));
         appendField(out, "Epoch", status.epoch());
         appendField(out, "Sealing key", "generation " + status.sealingGeneration());
-        if (status.time() != null && status.time().trouble() != null) {
-            appendField(out, "Time", status.time().trouble());
+        if (status.time() != null && status.time().warning() != null) {
+            appendField(out, "Time", status.time().warning());
         }
         String digestRevision = status.digestRevision() == null ? "" : " at revision " + status.digestRevision();
         appendField(out, "Digest", text(status.digest()) + digestRevision);
@@ -77,7 +77,7 @@ public final class ClusterStatusCommand extends AbstractApiCommand {
                     List.of(manager.id(), manager.name(), manager.role(), manager.status(), text(manager.api())));
             if (wide) {
                 boolean isVoter = status.voters().contains(manager.id().text());
-                row.addAll(List.of(isVoter ? "yes" : "no", "level " + manager.supports()));
+                row.addAll(List.of(isVoter ? "yes" : "no", "level " + manager.maxFeatureLevel()));
             }
             table.row(row);
         }
@@ -86,10 +86,11 @@ public final class ClusterStatusCommand extends AbstractApiCommand {
 
     /** Returns a hint that lists the outdated managers. They keep the cluster from enabling newer features. */
     private static String upgradeHint(List<ManagerInfo> managers) {
-        int highest = managers.stream().mapToInt(ManagerInfo::supports).max().orElse(0);
+        int highest =
+                managers.stream().mapToInt(ManagerInfo::maxFeatureLevel).max().orElse(0);
         String outdated = managers.stream()
-                .filter(manager -> manager.supports() < highest)
-                .map(manager -> manager.name() + " supports " + manager.supports())
+                .filter(manager -> manager.maxFeatureLevel() < highest)
+                .map(manager -> manager.name() + " supports " + manager.maxFeatureLevel())
                 .collect(Collectors.joining(", "));
         return outdated.isEmpty() ? "" : " (" + outdated + "; upgrade to reach level " + highest + ")";
     }

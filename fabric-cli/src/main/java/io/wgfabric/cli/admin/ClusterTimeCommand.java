@@ -34,10 +34,10 @@ public final class ClusterTimeCommand {
                 throw new IOException(
                         "manager " + status.manager().name() + " does not report the cluster time; upgrade it");
             }
-            String text = "Cluster   " + time.state() + "\nManagers  " + TableCellFormatter.text(time.agreed())
+            String text = "Cluster   " + time.stateTime() + "\nManagers  " + TableCellFormatter.text(time.clusterTime())
                     + "\nOffset    " + TableCellFormatter.text(time.offsetMillis()) + " ms on "
                     + status.manager().name() + '\n'
-                    + (time.trouble() == null ? "" : "Problem   " + time.trouble() + '\n');
+                    + (time.warning() == null ? "" : "Problem   " + time.warning() + '\n');
             printer.print(response.json().path("time"), () -> text);
         }
     }
@@ -59,7 +59,7 @@ public final class ClusterTimeCommand {
         private static String format(SetTimeResponse response) {
             StringBuilder out = new StringBuilder(
                     "Changed the cluster time from " + response.before() + " to " + response.now() + '\n');
-            for (NodeName name : response.letIn()) {
+            for (NodeName name : response.releasedEarly()) {
                 out.append("The quarantine of " + name
                         + " ended too early. To reinstate it, run: fabric node quarantine " + name + "\n");
             }

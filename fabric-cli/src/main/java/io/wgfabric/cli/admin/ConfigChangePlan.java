@@ -12,7 +12,7 @@ import io.wgfabric.api.net.DnsUpstream;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.policy.AccessPolicy;
-import io.wgfabric.api.security.AccessLevel;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.cli.admin.DeclarativeClusterConfig.DnsConfig;
 import io.wgfabric.cli.admin.DeclarativeClusterConfig.MeshConfig;
 import io.wgfabric.cli.admin.DeclarativeClusterConfig.NodeConfig;
@@ -54,7 +54,7 @@ final class ConfigChangePlan {
 
     record CreateTokenStep(String text, CreateTokenRequest request) implements Step {}
 
-    record CreateOperatorStep(String text, String name, AccessLevel access) implements Step {}
+    record CreateOperatorStep(String text, String name, OperatorRole role) implements Step {}
 
     private final CurrentClusterConfig live;
     private final List<Step> steps = new ArrayList<>();
@@ -115,11 +115,11 @@ final class ConfigChangePlan {
     }
 
     private boolean isSelfNamed(String name) {
-        return Boolean.TRUE.equals(node(name).joining().selfNamed());
+        return Boolean.TRUE.equals(node(name).enrollment().selfNamed());
     }
 
     private boolean isPending(String name) {
-        return node(name).standing().status().equals("pending");
+        return node(name).lifecycle().status().equals("pending");
     }
 
     private static void requireUnreservedDomain(String domain) {
@@ -185,10 +185,10 @@ final class ConfigChangePlan {
 
     private void planTags(String name, NodeConfig desired) {
         SortedSet<String> tags = orEmpty(desired.tags());
-        if (!node(name).joining().tags().containsAll(tags)) {
+        if (!node(name).enrollment().tags().containsAll(tags)) {
             recordGrant(name);
         }
-        if (!tags.equals(node(name).joining().tags())) {
+        if (!tags.equals(node(name).enrollment().tags())) {
             addNodeUpdate(name, "tags " + tags, (api, id) -> api.setTags(id, tags));
         }
     }
@@ -198,7 +198,7 @@ final class ConfigChangePlan {
         NodeInfo node = node(name);
         boolean manager = CurrentClusterConfig.isManager(node);
         if (Objects.requireNonNullElse(desired.hub(), manager) != hub
-                || node.forwarding().hub() == hub) {
+                || node.routing().hub() == hub) {
             return;
         }
         if (hub && !manager && Collections.disjoint(CurrentClusterConfig.advertisedRoutes(node), live.pools)) {
@@ -339,7 +339,7 @@ final class ConfigChangePlan {
             }
             if (!role.equals(currentRole)) {
                 steps.add(new CreateOperatorStep(
-                        "+ operator " + name + " (" + role + ")", name, AccessLevel.parse(role)));
+                        "+ operator " + name + " (" + role + ")", name, OperatorRole.parse(role)));
             }
         });
         live.operators.forEach((name, role) -> {

@@ -84,7 +84,7 @@ final class CurrentClusterConfig {
                 .filter(token -> token.state().equals("valid"))
                 .sorted(Comparator.comparing(TokenInfo::expires).reversed())
                 .forEach(token -> tokens.put(token.id().text(), tokenConfig(token)));
-        client.listOperators().value().forEach(operator -> operators.put(operator.name(), operator.access()));
+        client.listOperators().value().forEach(operator -> operators.put(operator.name(), operator.role()));
         policy = client.getPolicy().json().optional("policy").orElse(DeclarativeClusterConfig.NONE);
         signIn = client.getIdentityProvider().json().optional("provider").orElse(DeclarativeClusterConfig.NONE);
     }
@@ -105,7 +105,7 @@ final class CurrentClusterConfig {
     }
 
     private NodeConfig nodeConfig(NodeInfo node) {
-        boolean hub = node.forwarding().hub();
+        boolean hub = node.routing().hub();
         SortedSet<Prefix> routes = approvedRoutes(node);
         boolean sameSite = routes.stream()
                 .filter(route -> route.length() > 0)
@@ -113,7 +113,7 @@ final class CurrentClusterConfig {
                         .filter(other -> !other.equals(node))
                         .flatMap(other -> approvedRoutes(other).stream())
                         .anyMatch(other -> other.length() > 0 && other.overlaps(route)));
-        return new NodeConfig(node.joining().tags(), hub == isManager(node) ? null : hub, routes, sameSite);
+        return new NodeConfig(node.enrollment().tags(), hub == isManager(node) ? null : hub, routes, sameSite);
     }
 
     static boolean isManager(NodeInfo node) {
@@ -121,11 +121,11 @@ final class CurrentClusterConfig {
     }
 
     static SortedSet<Prefix> approvedRoutes(NodeInfo node) {
-        return new TreeSet<>(Objects.requireNonNullElse(node.forwarding().routes(), List.<Prefix>of()));
+        return new TreeSet<>(Objects.requireNonNullElse(node.routing().routes(), List.<Prefix>of()));
     }
 
     static List<Prefix> advertisedRoutes(NodeInfo node) {
-        return Objects.requireNonNullElse(node.forwarding().offeredRoutes(), List.of());
+        return Objects.requireNonNullElse(node.routing().advertisedRoutes(), List.of());
     }
 
     private static DnsConfig dnsConfig(DnsResponse response) {

@@ -13,7 +13,7 @@ import io.wgfabric.api.net.DnsUpstream;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.policy.AccessPolicy;
-import io.wgfabric.api.security.AccessLevel;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.output.YamlCodec;
 import io.wgfabric.cli.support.InputFile;
@@ -69,7 +69,10 @@ public record DeclarativeClusterConfig(
             nodes.keySet().forEach(NodeName::parse);
         }
         if (operators != null
-                && !operators.values().stream().map(AccessLevel::parse).toList().contains(AccessLevel.ADMIN)) {
+                && !operators.values().stream()
+                        .map(OperatorRole::parse)
+                        .toList()
+                        .contains(OperatorRole.ADMIN)) {
             throw new IllegalArgumentException("at least one credential under 'operators' must be an admin");
         }
     }

@@ -58,14 +58,14 @@ public final class IpamCommand {
         private static String table(List<PoolUsage> poolRows, List<AddressAllocationInfo> addressRows) {
             TextTable pools = new TextTable("POOL", "SIZE", "LEASED", "RESERVED", "COOLDOWN");
             for (PoolUsage pool : poolRows) {
-                pools.row(pool.pool(), pool.size(), pool.leased(), pool.reserved(), pool.resting());
+                pools.row(pool.pool(), pool.size(), pool.leased(), pool.reserved(), pool.cooldown());
             }
             Instant now = Instant.now();
             TextTable addresses = new TextTable("ADDRESS", "STATE", "NODE", "RESERVED FOR", "AVAILABLE");
             for (AddressAllocationInfo row : addressRows) {
                 addresses.row(
                         row.address(),
-                        TableCellFormatter.label(row.state()),
+                        row.state(),
                         TableCellFormatter.text(row.name()),
                         TableCellFormatter.text(row.reservedFor() == null ? row.token() : row.reservedFor()),
                         TimeFormat.formatRelative(row.usableFrom(), now));
@@ -116,8 +116,7 @@ public final class IpamCommand {
         protected void run() throws IOException {
             printer.print(
                     client.api().releaseAddress(address),
-                    row -> "Released address " + address + "; it is now " + TableCellFormatter.label(row.state())
-                            + ".\n");
+                    row -> "Released address " + address + "; it is now " + row.state() + ".\n");
         }
     }
 

@@ -114,7 +114,7 @@ final class LoginCommand implements Callable<Integer> {
         ApiResponses.SessionInfo session = ManagerApiClientFactory.forOperator(signedIn)
                 .call("GET", "/v1/session", null, ApiResponses.SessionInfo.class);
         AtomicFiles.write(file, Json.mapper().writeValueAsBytes(signedIn));
-        printer.printValue(session, () -> "Signed in as " + session.name() + " with role " + session.access() + ".\n");
+        printer.printValue(session, () -> "Signed in as " + session.name() + " with role " + session.role() + ".\n");
     }
 
     private void printLink() throws IOException {

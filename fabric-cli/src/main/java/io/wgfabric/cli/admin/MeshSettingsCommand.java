@@ -129,7 +129,7 @@ public final class MeshSettingsCommand {
 
     private static String format(MeshResponse mesh) {
         Long seconds = mesh.rotateEverySeconds();
-        long pendingNodes = mesh.toBeRotated();
+        long pendingNodes = mesh.pendingRotations();
         return "Topology      " + mesh.topology() + "\nHubs          " + TableCellFormatter.join(mesh.hubs())
                 + "\nKey rotation  "
                 + (seconds == null ? "on demand" : "every " + TimeFormat.formatDuration(Duration.ofSeconds(seconds)))

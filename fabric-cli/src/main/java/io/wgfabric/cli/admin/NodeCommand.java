@@ -181,7 +181,7 @@ public final class NodeCommand {
             printer.print(client.api().quarantineNode(node, reason, duration), row -> {
                 String until = duration == null
                         ? ""
-                        : " until " + Objects.toString(row.standing().statusUntil(), "");
+                        : " until " + Objects.toString(row.lifecycle().statusUntil(), "");
                 return "Quarantined node " + row.name() + until + ": " + reason + "\n";
             });
         }
@@ -245,7 +245,7 @@ public final class NodeCommand {
         private static List<String> offlinePeerIds(RestFabricClient api) {
             return api.listNodes().value().stream()
                     .filter(node -> node.role().equals("peer")
-                            && node.standing().status().equals("offline"))
+                            && node.lifecycle().status().equals("offline"))
                     .map(node -> node.id().text())
                     .toList();
         }
@@ -321,7 +321,7 @@ public final class NodeCommand {
             ManagerResponse<NodeInfo> response = api.getNode(node);
             if (!changes.isEmpty()) {
                 SortedSet<String> tags =
-                        new TreeSet<>(response.value().joining().tags());
+                        new TreeSet<>(response.value().enrollment().tags());
                 for (String change : changes) {
                     String tag = change.replaceFirst("^[+" + TagRemovalPreprocessor.MARKER + "]", "");
                     if (change.startsWith("+") && !tag.isEmpty()) {
@@ -336,7 +336,7 @@ public final class NodeCommand {
             printer.print(
                     response,
                     row -> "Tags of node " + row.name() + ": "
-                            + TableCellFormatter.join(row.joining().tags()) + "\n");
+                            + TableCellFormatter.join(row.enrollment().tags()) + "\n");
         }
     }
 
@@ -389,7 +389,7 @@ public final class NodeCommand {
             List<Prefix> pools = api.getStatus().value().pools();
             printer.print(
                     routes == null ? api.getNode(node) : api.approveRoutes(node, routes, sameSite),
-                    row -> formatRoutes(row.forwarding(), pools));
+                    row -> formatRoutes(row.routing(), pools));
         }
 
         /** Shows advertised address pools as one {@code hub} row, because they are an offer to be a hub. */
@@ -397,7 +397,7 @@ public final class NodeCommand {
             List<Prefix> approvedRoutes = Objects.requireNonNullElse(routing.routes(), List.of());
             List<Prefix> standby = Objects.requireNonNullElse(routing.standbyRoutes(), List.of());
             TextTable table = new TextTable("SUBNET", "APPROVED");
-            List<Prefix> subnets = new ArrayList<>(Objects.requireNonNullElse(routing.offeredRoutes(), List.of()));
+            List<Prefix> subnets = new ArrayList<>(Objects.requireNonNullElse(routing.advertisedRoutes(), List.of()));
             if (subnets.removeAll(pools)) {
                 table.row("hub", routing.hub() ? "yes" : "no");
             }
@@ -474,22 +474,22 @@ public final class NodeCommand {
                     node.id(),
                     node.name(),
                     TableCellFormatter.role(node.role()),
-                    colorStatus(node.standing().status()),
+                    colorStatus(node.lifecycle().status()),
                     TableCellFormatter.join(node.addresses()),
                     TimeFormat.formatRelative(node.lastSeen(), now),
                     text(node.rotation())));
             if (wide) {
                 Optional<HeartbeatInfo> heartbeat = Optional.ofNullable(node.heartbeat());
                 row.addAll(List.of(
-                        TimeFormat.formatRelative(node.standing().statusSince(), now),
-                        text(node.standing().cause()),
+                        TimeFormat.formatRelative(node.lifecycle().statusSince(), now),
+                        text(node.lifecycle().cause()),
                         text(heartbeat.map(HeartbeatInfo::version).orElse(null)),
                         text(heartbeat.map(HeartbeatInfo::backend).orElse(null)),
                         text(heartbeat.map(HeartbeatInfo::peers).orElse(null)),
-                        text(heartbeat.map(HeartbeatInfo::from).orElse(null)),
+                        text(heartbeat.map(HeartbeatInfo::remoteAddress).orElse(null)),
                         text(heartbeat.map(HeartbeatInfo::applied).orElse(null)),
-                        TableCellFormatter.join(node.joining().tags()),
-                        TimeFormat.formatRelative(node.joining().joined(), now),
+                        TableCellFormatter.join(node.enrollment().tags()),
+                        TimeFormat.formatRelative(node.enrollment().joined(), now),
                         formatTraffic(node)));
             }
             table.row(row);

@@ -1,6 +1,6 @@
 package io.wgfabric.cli.admin;
 
-import io.wgfabric.api.security.AccessLevel;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.cli.output.ConfirmationPrompt;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.support.AbstractApiCommand;
@@ -36,11 +36,11 @@ import tools.jackson.databind.node.ObjectNode;
 })
 public final class OperatorCredentialCommand {
 
-    static final class RoleConverter implements ITypeConverter<AccessLevel> {
+    static final class RoleConverter implements ITypeConverter<OperatorRole> {
         @Override
-        public AccessLevel convert(String text) {
+        public OperatorRole convert(String text) {
             try {
-                return AccessLevel.parse(text);
+                return OperatorRole.parse(text);
             } catch (IllegalArgumentException e) {
                 throw new TypeConversionException(String.valueOf(e.getMessage()));
             }
@@ -67,7 +67,7 @@ public final class OperatorCredentialCommand {
                 paramLabel = "ROLE",
                 converter = RoleConverter.class,
                 description = "Role: viewer, operator or admin.")
-        private AccessLevel access = AccessLevel.VIEWER;
+        private OperatorRole access = OperatorRole.VIEWER;
 
         @Option(
                 names = "--out",
@@ -82,7 +82,7 @@ public final class OperatorCredentialCommand {
             }
             CreatedOperatorCredential created = create(client.api(), name, access, outputFile);
             ObjectNode output = JsonNodeFactory.instance.objectNode();
-            output.put("id", created.id().text()).put("name", created.name()).put("access", created.access());
+            output.put("id", created.id().text()).put("name", created.name()).put("role", created.role());
             String instructions;
             if (outputFile == null) {
                 output.set("file", Json.mapper().readTree(created.file()));
@@ -94,7 +94,7 @@ public final class OperatorCredentialCommand {
                         "Keep " + outputFile + " secret. To use it, run: fabric context add NAME --file " + outputFile;
             }
             String summary =
-                    "Created operator " + created.name() + " (" + created.id() + ") with role " + created.access();
+                    "Created operator " + created.name() + " (" + created.id() + ") with role " + created.role();
             printer.print(output, () -> summary + ".\n" + instructions + "\n");
         }
     }
@@ -104,7 +104,7 @@ public final class OperatorCredentialCommand {
      * write fails.
      */
     static CreatedOperatorCredential create(
-            RestFabricClient client, String name, AccessLevel access, @Nullable Path outputFile) throws IOException {
+            RestFabricClient client, String name, OperatorRole access, @Nullable Path outputFile) throws IOException {
         CreatedOperatorCredential created = client.createOperator(name, access).value();
         try {
             if (outputFile != null) {
@@ -127,7 +127,7 @@ public final class OperatorCredentialCommand {
         protected void run() throws IOException {
             printer.print(client.api().listOperators(), operators -> {
                 TextTable table = new TextTable("ID", "NAME", "ROLE");
-                operators.forEach(operator -> table.row(operator.id(), operator.name(), operator.access()));
+                operators.forEach(operator -> table.row(operator.id(), operator.name(), operator.role()));
                 return table.toString();
             });
         }

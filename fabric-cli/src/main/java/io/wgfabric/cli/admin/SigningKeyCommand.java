@@ -37,21 +37,15 @@ public final class SigningKeyCommand {
         @Override
         public SigningKeyType convert(String text) {
             return Stream.of(SigningKeyType.values())
-                    .filter(key -> displayName(key).equals(text))
+                    .filter(key -> key.text().equals(text))
                     .findFirst()
                     .orElseThrow(() -> new TypeConversionException("must be one of " + String.join(", ", this)));
         }
 
         @Override
         public Iterator<String> iterator() {
-            return Stream.of(SigningKeyType.values())
-                    .map(SigningKeyCommand::displayName)
-                    .iterator();
+            return Stream.of(SigningKeyType.values()).map(SigningKeyType::text).iterator();
         }
-    }
-
-    private static String displayName(SigningKeyType key) {
-        return TableCellFormatter.label(key.text());
     }
 
     @Command(
@@ -112,15 +106,16 @@ public final class SigningKeyCommand {
                     .filter(row -> row.key().equals(key.text()))
                     .findFirst()
                     .orElseThrow();
-            int outdatedNodes = current.oldest() < current.used() ? Objects.requireNonNullElse(current.behind(), 0) : 0;
+            int outdatedNodes =
+                    current.oldest() < current.active() ? Objects.requireNonNullElse(current.outdatedNodes(), 0) : 0;
             if (outdatedNodes > 0 && !confirmation.isPreconfirmed()) {
                 throw new IOException("retiring the old CA may lock out " + outdatedNodes
                         + " node(s); wait until they renew their certificates, or rerun with --yes");
             }
-            confirmation.require("Stop trusting everything signed by the old " + displayName(key) + " key?");
+            confirmation.require("Stop trusting everything signed by the old " + key.text() + " key?");
             printer.print(
                     client.api().retireSigningKey(key, current.oldest()),
-                    row -> "Retired the old " + displayName(key) + " key. Only the new key (version " + row.used()
+                    row -> "Retired the old " + key.text() + " key. Only the new key (version " + row.active()
                             + ") is trusted now.\n");
         }
     }
@@ -131,13 +126,13 @@ public final class SigningKeyCommand {
         for (SigningKeyInfo key : keys) {
             String since = key.newest() == 1 ? "-" : TimeFormat.formatRelative(key.since(), now);
             table.row(
-                    TableCellFormatter.label(key.key()),
-                    TableCellFormatter.label(key.state()),
-                    key.used(),
+                    key.key(),
+                    key.state(),
+                    key.active(),
                     key.oldest(),
                     key.newest(),
                     since,
-                    TableCellFormatter.text(key.behind()));
+                    TableCellFormatter.text(key.outdatedNodes()));
         }
         return table.toString();
     }

@@ -187,7 +187,7 @@ public final class TokenCommand {
         }
 
         private static String format(CreateTokenResponse created) {
-            TokenInfo token = created.row();
+            TokenInfo token = created.info();
             int uses = token.uses();
             boolean notYetValid = token.notBefore().isAfter(Instant.now());
             String roleName = TableCellFormatter.role(token.role());

@@ -118,7 +118,8 @@ final class Doctor {
         boolean userspace = installation.runsInUserspace();
         add(
                 userspace
-                        ? DiagnosticResult.ok("root", "this peer runs in userspace, so it needs no root privileges")
+                        ? DiagnosticResult.ok(
+                                "privileges", "this peer runs in userspace, so it needs no root privileges")
                         : HostPrerequisiteChecks.checkPrivileges(
                                 HostFactsCollector.privileges(), installation.hasTunnel()));
         if (installation.hasTunnel() && !userspace) {
@@ -350,7 +351,7 @@ final class Doctor {
                     .forEach(conflict -> add(NodeHealthChecks.firewallFinding(conflict)));
         } catch (IOException e) {
             add(DiagnosticResult.failed(
-                    "way", "this node has no network configuration", String.valueOf(e.getMessage())));
+                    "routing", "this node has no network configuration", String.valueOf(e.getMessage())));
         }
     }
 

@@ -3,7 +3,6 @@ package io.wgfabric.cli.doctor;
 import io.wgfabric.cli.doctor.DiagnosticResult.Severity;
 import io.wgfabric.cli.output.AnsiColor;
 import io.wgfabric.cli.output.OutputPrinter;
-import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.support.ApiClientOptions;
 import io.wgfabric.manager.client.model.ProbeResponse;
@@ -100,7 +99,7 @@ public final class DoctorCommand implements Callable<Integer> {
 
         @Override
         public boolean policyAllowsPing(String from, String to) {
-            return api.explainPolicy(from, to, "icmp").value().open();
+            return api.explainPolicy(from, to, "icmp").value().allowed();
         }
     }
 
@@ -115,8 +114,8 @@ public final class DoctorCommand implements Callable<Integer> {
             rows.addObject()
                     .put("check", finding.check())
                     .put("result", finding.severity().label().toLowerCase(Locale.ROOT))
-                    .put("found", finding.message())
-                    .put("mend", finding.remedy());
+                    .put("message", finding.message())
+                    .put("remedy", finding.remedy());
         }
         return rows;
     }
@@ -128,7 +127,7 @@ public final class DoctorCommand implements Callable<Integer> {
                 Comparator.comparing(DiagnosticResult::severity).reversed();
         for (DiagnosticResult finding : findings.stream().sorted(worstFirst).toList()) {
             table.row(
-                    TableCellFormatter.label(finding.check()),
+                    finding.check(),
                     switch (finding.severity()) {
                         case OK -> AnsiColor.GREEN.of(finding.severity().label());
                         case WARNING -> AnsiColor.YELLOW.of(finding.severity().label());

@@ -41,18 +41,20 @@ final class HostPrerequisiteChecks {
 
     static DiagnosticResult checkPrivileges(ProcessPrivileges privileges, boolean tunnel) {
         if (!tunnel) {
-            return ok("root", "this manager runs without WireGuard, so it needs no root privileges");
+            return ok("privileges", "this manager runs without WireGuard, so it needs no root privileges");
         }
         String user = "user " + privileges.uid();
         if (privileges.netAdmin()) {
-            return ok("root", privileges.uid() == 0 ? "running as root" : user + " can create network interfaces");
+            return ok(
+                    "privileges", privileges.uid() == 0 ? "running as root" : user + " can create network interfaces");
         }
         if (privileges.uid() == 0) {
             String message = "root lacks CAP_NET_ADMIN and cannot create network interfaces";
-            return failed("root", message, "start the container with --cap-add NET_ADMIN, or join with --userspace");
+            return failed(
+                    "privileges", message, "start the container with --cap-add NET_ADMIN, or join with --userspace");
         }
         return failed(
-                "root",
+                "privileges",
                 "running as " + user + ", not root",
                 "run 'fabric' as root, e.g. with sudo, or join with --userspace");
     }
@@ -184,16 +186,16 @@ final class HostPrerequisiteChecks {
             boolean writable = NON_OWNER_WRITE.stream().anyMatch(exposed::contains);
             if (mode.isDirectory() && !writable) {
                 // Only a warning: the files have their own permissions, and volumes are often mounted this way.
-                findings.add(warning("rights", mode.path() + " is accessible to other users", remedy));
+                findings.add(warning("permissions", mode.path() + " is accessible to other users", remedy));
             } else {
                 String message = writable
                         ? mode.path() + " is writable by other users"
                         : mode.path() + " is readable by other users";
-                findings.add(failed("rights", message, remedy));
+                findings.add(failed("permissions", message, remedy));
             }
         }
         return findings.isEmpty()
-                ? List.of(ok("rights", modes.size() + " files and directories are accessible only to their owner"))
+                ? List.of(ok("permissions", modes.size() + " files and directories are accessible only to their owner"))
                 : findings;
     }
 }

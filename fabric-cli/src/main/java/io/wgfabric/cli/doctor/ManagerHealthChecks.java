@@ -160,8 +160,8 @@ final class ManagerHealthChecks {
                         + " the other managers";
                 findings.add(failed("clock", message, "sync the clock of " + report.name() + " with NTP"));
             }
-            if (time.agreed() != null) {
-                Duration lead = Duration.between(time.agreed(), time.state());
+            if (time.clusterTime() != null) {
+                Duration lead = Duration.between(time.clusterTime(), time.stateTime());
                 clusterLead = lead.compareTo(clusterLead) > 0 ? lead : clusterLead;
             }
         }
@@ -282,8 +282,8 @@ final class ManagerHealthChecks {
 
     static DiagnosticResult checkNodeStatus(NodeInfo node, String startCommand) {
         String name = node.name().text();
-        String cause = node.standing().cause();
-        return switch (node.standing().status()) {
+        String cause = node.lifecycle().cause();
+        return switch (node.lifecycle().status()) {
             case "online" ->
                 cause.startsWith(NodeInfo.NodeStatus.CLONED_CAUSE_PREFIX)
                         ? failed("node", name + " " + cause.split(": ", 2)[0], cause.split(": ", 2)[1])

@@ -71,7 +71,7 @@ final class MembershipChecks {
     private List<DiagnosticResult> checkMember(StatusResponse cluster) throws IOException {
         IdentityStore.Identity identity = store.identity();
         NodeInfo node = api.getNode(identity.node().text()).value();
-        String status = node.standing().status();
+        String status = node.lifecycle().status();
         if (!status.equals("quarantined")
                 && new HostSettingsStore(store).quarantineReason().isPresent()) {
             return List.of(failed(
@@ -129,7 +129,7 @@ final class MembershipChecks {
         for (NodeInfo node : nodes) {
             NodeInfo.HeartbeatInfo heartbeat = node.heartbeat();
             boolean tunnel = heartbeat != null && !heartbeat.backend().equals(Heartbeat.NO_TUNNEL);
-            expected.put(node.id(), tunnel && node.standing().status().equals("online"));
+            expected.put(node.id(), tunnel && node.lifecycle().status().equals("online"));
         }
         return expected;
     }

@@ -6,9 +6,9 @@ import static io.wgfabric.cli.doctor.DiagnosticResult.warning;
 
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.manager.client.model.NodeInfo;
-import io.wgfabric.manager.client.model.PairInfo;
 import io.wgfabric.manager.client.model.PolicyExplanation;
 import io.wgfabric.manager.client.model.ProbeResponse;
+import io.wgfabric.manager.client.model.TunnelInfo;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,8 +32,8 @@ final class NodeConnectivityChecks {
         boolean policyAllowsPing(String from, String to);
     }
 
-    /** One of the two nodes being diagnosed. {@code pairs} lists the tunnels that the node reports. */
-    public record DiagnosedNode(NodeInfo node, List<PairInfo> pairs) {
+    /** One of the two nodes being diagnosed. {@code tunnels} lists the tunnels that the node reports. */
+    public record DiagnosedNode(NodeInfo node, List<TunnelInfo> tunnels) {
         private String name() {
             return node.name().text();
         }
@@ -48,11 +48,11 @@ final class NodeConnectivityChecks {
         }
 
         private boolean isOnline() {
-            return node.standing().status().equals("online");
+            return node.lifecycle().status().equals("online");
         }
 
-        private @Nullable PairInfo pairWith(DiagnosedNode other) {
-            return pairs.stream()
+        private @Nullable TunnelInfo pairWith(DiagnosedNode other) {
+            return tunnels.stream()
                     .filter(pair -> pair.node().equals(other.node().id()))
                     .findFirst()
                     .orElse(null);
@@ -82,8 +82,8 @@ final class NodeConnectivityChecks {
     }
 
     private static DiagnosticResult checkNodeStatus(DiagnosedNode member) {
-        String status = member.node().standing().status();
-        String cause = member.node().standing().cause();
+        String status = member.node().lifecycle().status();
+        String cause = member.node().lifecycle().cause();
         String message = member.name() + " is " + status + " (" + cause + ")";
         String cloneRemedy = "this node is running on two hosts at once; stop the agent on one of them";
         String offlineRemedy = member.isDevice()
@@ -105,64 +105,65 @@ final class NodeConnectivityChecks {
 
     private static DiagnosticResult checkPath(DiagnosedNode from, DiagnosedNode to, Prober prober) {
         if (!from.hasTunnel()) {
-            return failed("pair", from.name() + " runs without a tunnel (--no-tunnel)", "use its underlay address");
+            return failed("tunnel", from.name() + " runs without a tunnel (--no-tunnel)", "use its underlay address");
         }
         ProbeResponse probe = prober.probe(from.name(), to.name());
-        Boolean answered = probe.answered();
+        Boolean answered = probe.reachable();
         if (answered == null) {
             return checkReportedPath(from, to);
         }
-        PairInfo pair = probe.pair();
-        PairInfo connected = pair == null || pair.path().equals("unreachable") ? null : pair;
+        TunnelInfo pair = probe.tunnel();
+        TunnelInfo connected = pair == null || pair.path().equals("unreachable") ? null : pair;
         if (answered) {
             return connected == null
-                    ? ok("pair", from.name() + " reaches " + to.name())
+                    ? ok("tunnel", from.name() + " reaches " + to.name())
                     : describePath(from, to, connected, "");
         }
         if ((pair == null || connected != null) && !prober.policyAllowsPing(from.name(), to.name())) {
             return warning(
-                    "pair",
+                    "tunnel",
                     "the access policy denies pings from " + from.name() + " to " + to.name(),
                     "test a port that it allows");
         }
         return connected == null
                 ? unreachable(from, to)
                 : failed(
-                        "pair",
+                        "tunnel",
                         from.name() + " has a path to " + to.name() + ", but its pings are not answered",
                         "run 'fabric doctor' on both, and check that their firewalls allow ping and 7/tcp");
     }
 
     /** Uses the last heartbeat of a node that ran no probe. */
     private static DiagnosticResult checkReportedPath(DiagnosedNode from, DiagnosedNode to) {
-        PairInfo pair = from.pairWith(to);
+        TunnelInfo pair = from.pairWith(to);
         if (pair == null) {
             return warning(
-                    "pair",
+                    "tunnel",
                     from.name() + " has not probed or reported its tunnel to " + to.name(),
                     "retry in a minute");
         }
         if (pair.transport() == null
-                && from.pairs().stream().anyMatch(other -> other.name().equals(pair.via()) && !isConnected(other))) {
+                && from.tunnels().stream().anyMatch(other -> other.name().equals(pair.via()) && !isConnected(other))) {
             return failed(
-                    "pair",
+                    "tunnel",
                     from.name() + " has no tunnel to " + to.name() + " or to the hub " + pair.via(),
                     "allow " + from.describePort() + " and the hub's WireGuard port through firewalls");
         }
         return isConnected(pair) ? describePath(from, to, pair, " (last report, not probed)") : unreachable(from, to);
     }
 
-    private static DiagnosticResult describePath(DiagnosedNode from, DiagnosedNode to, PairInfo pair, String suffix) {
+    private static DiagnosticResult describePath(DiagnosedNode from, DiagnosedNode to, TunnelInfo pair, String suffix) {
         String reaches = from.name() + " reaches " + to.name();
         if (pair.path().equals("direct")) {
-            return ok("pair", reaches + " directly" + suffix);
+            return ok("tunnel", reaches + " directly" + suffix);
         }
         String transport = pair.transport();
         if (transport == null) {
-            return warning("pair", reaches + " through the hub " + pair.via() + suffix, "a hub can read this traffic");
+            return warning(
+                    "tunnel", reaches + " through the hub " + pair.via() + suffix, "a hub can read this traffic");
         }
         return warning(
-                "pair",
+                "tunnel",
                 reaches + " through the relay on " + pair.via() + " over " + transport.toUpperCase(Locale.ROOT)
                         + suffix,
                 "for a direct path, allow " + from.describePort() + " and " + to.describePort() + " through firewalls");
@@ -171,16 +172,16 @@ final class NodeConnectivityChecks {
     /** A ping needs both directions, so its loss does not show which host drops packets. */
     private static DiagnosticResult unreachable(DiagnosedNode from, DiagnosedNode to) {
         return failed(
-                "pair", from.name() + " cannot reach " + to.name(), "to find the cause, run 'fabric doctor' on both");
+                "tunnel", from.name() + " cannot reach " + to.name(), "to find the cause, run 'fabric doctor' on both");
     }
 
     static DiagnosticResult checkPort(String from, String to, String port, PolicyExplanation verdict) {
         String connection = port + " from " + from + " to " + to;
-        return verdict.open()
-                ? ok("policy", connection + " is allowed (" + verdict.why() + ")")
+        return verdict.allowed()
+                ? ok("policy", connection + " is allowed (" + verdict.reason() + ")")
                 : failed(
                         "policy",
-                        connection + " is denied (" + verdict.why() + ")",
+                        connection + " is denied (" + verdict.reason() + ")",
                         "see the rules with 'fabric policy show'");
     }
 
@@ -190,7 +191,7 @@ final class NodeConnectivityChecks {
                 "an access policy is active; to check a port, run: fabric doctor " + from + " " + to + " tcp/PORT");
     }
 
-    private static boolean isConnected(PairInfo pair) {
+    private static boolean isConnected(TunnelInfo pair) {
         return pair.via() != null
                 || Objects.requireNonNullElse(pair.handshakeSeconds(), Long.MAX_VALUE) <= MAX_SESSION_SECONDS;
     }

@@ -144,8 +144,8 @@ final class NodeHealthChecks {
     static DiagnosticResult checkRouting(String interfaceName, @Nullable String routingError) {
         String remedy = "stop the conflicting program or delete its routing rule: ip rule del pref NUMBER";
         return routingError == null
-                ? ok("way", "traffic to other nodes is routed through " + interfaceName)
-                : failed("way", routingError, remedy);
+                ? ok("routing", "traffic to other nodes is routed through " + interfaceName)
+                : failed("routing", routingError, remedy);
     }
 
     /** Reports the underlay addresses that are overlay addresses, or that this host resolves to one. */
@@ -192,8 +192,8 @@ final class NodeHealthChecks {
 
     /** Warns about advertised routes that are not approved. Advertising an address pool is an offer to be a hub. */
     static List<DiagnosticResult> checkRouteApprovals(NodeInfo node, List<Prefix> pools) {
-        List<Prefix> advertised = Objects.requireNonNullElse(node.forwarding().offeredRoutes(), List.of());
-        List<Prefix> approved = Objects.requireNonNullElse(node.forwarding().routes(), List.of());
+        List<Prefix> advertised = Objects.requireNonNullElse(node.routing().advertisedRoutes(), List.of());
+        List<Prefix> approved = Objects.requireNonNullElse(node.routing().routes(), List.of());
         List<Prefix> subnets =
                 advertised.stream().filter(route -> !pools.contains(route)).toList();
         List<Prefix> unapproved =
@@ -207,7 +207,7 @@ final class NodeHealthChecks {
                     "run on a manager: fabric node routes " + node.name() + " --approve "
                             + TableCellFormatter.join(subnets)));
         }
-        if (advertised.stream().anyMatch(pools::contains) && !node.forwarding().hub()) {
+        if (advertised.stream().anyMatch(pools::contains) && !node.routing().hub()) {
             findings.add(warning(
                     "routes",
                     "the offer to be a hub is not approved",
@@ -245,7 +245,7 @@ final class NodeHealthChecks {
 
     /** Returns the finding for a node whose agent reports that it cannot pass traffic. */
     static Optional<DiagnosticResult> tunnelFailure(NodeInfo node) {
-        String cause = node.standing().cause();
+        String cause = node.lifecycle().cause();
         boolean failing = cause.startsWith(Heartbeat.FAILURE_PREFIX) || cause.startsWith(Heartbeat.TUNNEL_DOWN_PREFIX);
         return failing
                 ? Optional.of(

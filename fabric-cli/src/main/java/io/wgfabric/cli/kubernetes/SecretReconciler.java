@@ -4,7 +4,7 @@ import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.TokenInfo;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.security.AccessLevel;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.crypto.OperatorCredential;
 import io.wgfabric.manager.client.FabricClientException;
 import io.wgfabric.manager.client.model.CreateTokenResponse;
@@ -90,7 +90,7 @@ final class SecretReconciler {
     }
 
     /** Keeps a valid API credential, together with the current CA certificates and manager addresses. */
-    void reconcileCredential(Secret secret, AccessLevel role) throws IOException {
+    void reconcileCredential(Secret secret, OperatorRole role) throws IOException {
         Map<String, String> stored = secret.read();
         String caBundle = api.getCaBundle().value().pem();
         String credential = stored.getOrDefault(CREDENTIAL, "");
@@ -111,11 +111,11 @@ final class SecretReconciler {
         }
     }
 
-    private boolean isValid(String credential, AccessLevel role) {
+    private boolean isValid(String credential, OperatorRole role) {
         return OperatorCredential.parse(credential)
                 .filter(parsed -> api.listOperators().value().stream()
                         .anyMatch(operator -> operator.id().equals(parsed.id())
-                                && operator.access().equals(role.text())))
+                                && operator.role().equals(role.text())))
                 .isPresent();
     }
 
@@ -132,7 +132,7 @@ final class SecretReconciler {
     private Optional<TokenInfo> validToken(Map<String, String> stored) {
         try {
             return Optional.ofNullable(stored.get(TOKEN_ID))
-                    .map(id -> api.getToken(id).value().row())
+                    .map(id -> api.getToken(id).value().info())
                     .filter(token -> token.state().equals("valid"));
         } catch (FabricClientException e) {
             // A restored cluster does not know the tokens that were issued after the backup.
@@ -152,7 +152,7 @@ final class SecretReconciler {
         secret.patch(Map.of());
         String inputs = inputs(request);
         CreateTokenResponse created = api.createToken(request).value();
-        TokenInfo token = created.row();
+        TokenInfo token = created.info();
         if (!usable) {
             api.revokeToken(token.id().text(), false);
         }
@@ -162,8 +162,9 @@ final class SecretReconciler {
 
     /** A token lists the managers and the pools, pins the CA, and is signed with a key that can be retired. */
     private String inputs(CreateTokenRequest request) {
-        List<Integer> keys =
-                api.listSigningKeys().value().stream().map(SigningKeyInfo::used).toList();
+        List<Integer> keys = api.listSigningKeys().value().stream()
+                .map(SigningKeyInfo::active)
+                .toList();
         return Bytes.sha256(Json.mapper().writeValueAsBytes(List.of(request, managerAddresses(), status.pools(), keys)))
                 .hex();
     }

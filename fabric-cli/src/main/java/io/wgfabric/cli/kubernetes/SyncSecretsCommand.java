@@ -1,7 +1,7 @@
 package io.wgfabric.cli.kubernetes;
 
 import io.wgfabric.api.CreateTokenRequest;
-import io.wgfabric.api.security.AccessLevel;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.cli.output.ErrorMessageFormatter;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.support.ApiClientOptions;
@@ -116,7 +116,7 @@ public final class SyncSecretsCommand implements Callable<Integer> {
                     (reconciler, secret) -> reconciler.reconcilePeerToken(secret, request));
         }
         credentials.forEach((role, name) -> {
-            AccessLevel access = AccessLevel.parse(role);
+            OperatorRole access = OperatorRole.parse(role);
             tasks.put(kubernetes.secret(name), (reconciler, secret) -> reconciler.reconcileCredential(secret, access));
         });
         return tasks;

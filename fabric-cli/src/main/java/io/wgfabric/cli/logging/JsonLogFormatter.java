@@ -13,7 +13,7 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Formats each log record as a single-line JSON object. The fields are {@code time} (UTC), {@code level},
- * {@code logger} and {@code message}, followed where present by {@code request} (a {@link RequestId} among the record's
+ * {@code logger} and {@code message}, followed where present by {@code requestId} (a {@link RequestId} among the record's
  * parameters), {@code error} and {@code trace}.
  */
 public final class JsonLogFormatter extends Formatter {
@@ -33,7 +33,7 @@ public final class JsonLogFormatter extends Formatter {
                 .put("message", formatMessage(record));
         RequestId requestId = findRequestId(record.getParameters());
         if (requestId != null) {
-            line.put("request", requestId.text());
+            line.put("requestId", requestId.text());
         }
         Throwable thrown = record.getThrown();
         if (thrown != null) {

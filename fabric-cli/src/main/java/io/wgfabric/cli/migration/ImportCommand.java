@@ -128,7 +128,7 @@ public final class ImportCommand extends AbstractApiCommand {
     private final MigrationPlan plan = new MigrationPlan();
 
     /** The machine-readable output. */
-    record Result(List<NodeName> nodes, @Nullable GatewaySettings shared, List<MigrationPlan.Item> plan) {}
+    record Result(List<NodeName> nodes, @Nullable GatewaySettings settings, List<MigrationPlan.Item> plan) {}
 
     @Override
     protected void run() throws IOException {
@@ -206,7 +206,7 @@ public final class ImportCommand extends AbstractApiCommand {
                 new ServerImporter(api, server, gateways, routes(source, inPlace != null), source.local());
         GatewayList preview = importer.preview(plan);
         Cutover takeover = cutover ? newCutover(source) : null;
-        printer.printValue(new Result(preview.nodes(), preview.shared(), plan.items()), plan::toString);
+        printer.printValue(new Result(preview.nodes(), preview.settings(), plan.items()), plan::toString);
         if (dryRun) {
             printer.note("Dry run: nothing was changed.");
             return;
@@ -220,7 +220,7 @@ public final class ImportCommand extends AbstractApiCommand {
         if (takeover != null) {
             Set<PublicKey> devices = new HashSet<>(server.clientKeys());
             members.stream()
-                    .filter(node -> node.standing().status().equals("quarantined"))
+                    .filter(node -> node.lifecycle().status().equals("quarantined"))
                     .forEach(node -> devices.remove(node.keys().main()));
             takeover.run(devices);
             printer.note("The gateway has replaced the old server. To go back, use --rollback.");
@@ -252,8 +252,8 @@ public final class ImportCommand extends AbstractApiCommand {
             return nodes;
         }
         GatewayList current = client.api().getGateways().value();
-        boolean imported = current.shared() != null
-                && current.shared().key().equals(source.server().publicKey());
+        boolean imported = current.settings() != null
+                && current.settings().key().equals(source.server().publicKey());
         Stream<String> others = nodes != null
                 ? nodes.stream()
                 : imported ? current.nodes().stream().map(NodeName::text) : Stream.empty();

@@ -43,7 +43,7 @@ record LocalGateway(LocalNodeStore store, NodeId id, String overlayInterface) {
     /** Replaces the advertised routes, like {@code fabric peer advertise-routes}. */
     void advertise(List<Prefix> routes, List<Prefix> withoutSnat) throws IOException {
         NodeClientFactory.of(store)
-                .call("PUT", "/v1/nodes/" + id + "/offered-routes", new SetRoutesRequest(routes), String.class);
+                .call("PUT", "/v1/nodes/" + id + "/advertised-routes", new SetRoutesRequest(routes), String.class);
         new HostSettingsStore(store).saveRoutesWithoutSnat(withoutSnat);
         new HostSettingsStore(store).saveAdvertisedRoutes(routes);
     }

@@ -79,9 +79,9 @@ final class ServerImporter {
         plan.change(
                 NO_LINE,
                 "gateways: " + join(result.nodes()) + "; new devices will connect to "
-                        + Objects.requireNonNull(result.shared()).endpoint());
+                        + Objects.requireNonNull(result.settings()).endpoint());
         if (gateways.host() == null
-                && isPrivate(Objects.requireNonNull(result.shared()).host())) {
+                && isPrivate(Objects.requireNonNull(result.settings()).host())) {
             plan.change(
                     NO_LINE,
                     "that address is private; if devices connect from outside, set the public one with --host");
@@ -149,7 +149,7 @@ final class ServerImporter {
                 .filter(route -> !needed.contains(route))
                 .forEach(route -> plan.change(
                         NO_LINE, "clients can also use the existing route " + route + " of " + node.name()));
-        if (!node.forwarding().hub()) {
+        if (!node.routing().hub()) {
             plan.change(NO_LINE, node.name() + " becomes a hub");
         }
         List<Prefix> withoutSnat = withoutSnat(node);
@@ -215,7 +215,7 @@ final class ServerImporter {
 
     /** Removes a server's devices, and those of its pools that no node uses. Returns a summary. */
     static String undo(RestFabricClient api, ServerConfig server, Consumer<String> progress) throws IOException {
-        GatewaySettings shared = api.getGateways().value().shared();
+        GatewaySettings shared = api.getGateways().value().settings();
         if (shared == null || !shared.key().equals(server.publicKey())) {
             throw new IOException("this server is not imported; see 'fabric device gateways'");
         }
@@ -258,7 +258,7 @@ final class ServerImporter {
     }
 
     private static List<Prefix> approved(NodeInfo node) {
-        return Objects.requireNonNullElse(node.forwarding().routes(), List.of());
+        return Objects.requireNonNullElse(node.routing().routes(), List.of());
     }
 
     /** Returns what a gateway must advertise. A peer offers to be a hub by advertising a pool. */
@@ -307,7 +307,7 @@ final class ServerImporter {
     }
 
     private static List<Prefix> offered(NodeInfo node) {
-        return Objects.requireNonNullElse(node.forwarding().offeredRoutes(), List.of());
+        return Objects.requireNonNullElse(node.routing().advertisedRoutes(), List.of());
     }
 
     private static List<Prefix> pools(RestFabricClient api) {

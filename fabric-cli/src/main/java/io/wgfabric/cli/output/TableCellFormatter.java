@@ -34,22 +34,6 @@ public final class TableCellFormatter {
         return role.replace("mgmt", "manager");
     }
 
-    /** Returns the display name of a JSON API value. For example, {@code authority} becomes {@code ca}. */
-    public static String label(String value) {
-        return switch (value) {
-            case "authority" -> "ca";
-            case "config" -> "netmap";
-            case "at-rest" -> "stable";
-            case "next-known" -> "publishing";
-            case "old-kept" -> "retiring";
-            case "resting" -> "cool-down";
-            case "rights" -> "permissions";
-            case "root" -> "privileges";
-            case "way" -> "routing";
-            default -> value;
-        };
-    }
-
     /** Joins items with commas, or returns a dash if there are none. */
     public static String join(Collection<?> items) {
         return items.isEmpty() ? NONE : items.stream().map(Object::toString).collect(Collectors.joining(","));

@@ -49,7 +49,8 @@ class DoctorTest extends ClusterTestBase {
         Path key = root.resolve("m1/node/wireguard.json");
         Files.setPosixFilePermissions(key, PosixFilePermissions.fromString("rw-r--r--"));
         assertEquals(
-                List.of("rights " + key + " is readable by other users: chmod 600 " + key), failures(diagnose("m1")));
+                List.of("permissions " + key + " is readable by other users: chmod 600 " + key),
+                failures(diagnose("m1")));
         Files.setPosixFilePermissions(key, PosixFilePermissions.fromString("rw-------"));
 
         server.close();
@@ -111,7 +112,7 @@ class DoctorTest extends ClusterTestBase {
     void checksPrerequisitesOnHostWithoutNode() {
         List<DiagnosticResult> findings = diagnose("nothing");
 
-        assertEquals("root", findings.get(0).check());
+        assertEquals("privileges", findings.get(0).check());
         assertEquals(
                 4,
                 findings.stream()

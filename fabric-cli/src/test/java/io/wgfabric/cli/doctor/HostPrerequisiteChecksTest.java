@@ -163,7 +163,10 @@ class HostPrerequisiteChecksTest {
         assertEquals(2, findings.size());
         assertEquals(
                 new DiagnosticResult(
-                        "rights", Severity.WARNING, tempDir + " is accessible to other users", "chmod 700 " + tempDir),
+                        "permissions",
+                        Severity.WARNING,
+                        tempDir + " is accessible to other users",
+                        "chmod 700 " + tempDir),
                 findings.get(0));
         assertEquals(key + " is readable by other users: chmod 600 " + key, assertFailed(findings.get(1)));
     }

@@ -7,8 +7,8 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.cli.ApiResponseFixtures;
 import io.wgfabric.manager.client.model.NodeInfo;
-import io.wgfabric.manager.client.model.PairInfo;
 import io.wgfabric.manager.client.model.ProbeResponse;
+import io.wgfabric.manager.client.model.TunnelInfo;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -19,15 +19,15 @@ class NodeConnectivityChecksTest {
     private static final NodeId WEB = new NodeId("n-0000000000001");
     private static final NodeId DB = new NodeId("n-0000000000002");
 
-    private static NodeConnectivityChecks.DiagnosedNode member(String name, String status, PairInfo... pairs) {
+    private static NodeConnectivityChecks.DiagnosedNode member(String name, String status, TunnelInfo... pairs) {
         NodeInfo node = ApiResponseFixtures.node(name.equals("web") ? 1 : 2, name, """
                 "status":"%s","cause":"sending heartbeats",
                 "endpoints":{"addresses":[],"mainPort":51820,"sparePort":51821}""".formatted(status));
         return new NodeConnectivityChecks.DiagnosedNode(node, List.of(pairs));
     }
 
-    private static PairInfo pair(NodeId node, String path, @Nullable NodeName via, @Nullable Long handshakeSeconds) {
-        return new PairInfo(
+    private static TunnelInfo pair(NodeId node, String path, @Nullable NodeName via, @Nullable Long handshakeSeconds) {
+        return new TunnelInfo(
                 node, new NodeName("remote"), path, via, handshakeSeconds, path.equals("relayed") ? "tls" : null);
     }
 
@@ -82,7 +82,7 @@ class NodeConnectivityChecksTest {
     @Test
     void usesLastReportsOfNodesThatCannotProbe() {
         NodeName hub = new NodeName("m1");
-        PairInfo blocked = new PairInfo(NodeId.of(3), hub, "unreachable", null, null, null);
+        TunnelInfo blocked = new TunnelInfo(NodeId.of(3), hub, "unreachable", null, null, null);
         assertEquals(
                 List.of(
                         "ok web reaches db directly (last report, not probed)",

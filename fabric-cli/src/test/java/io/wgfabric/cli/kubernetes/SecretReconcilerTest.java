@@ -15,7 +15,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.TokenInfo;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.security.AccessLevel;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.crypto.OperatorCredential;
 import io.wgfabric.manager.internal.client.RestFabricClient;
 import io.wgfabric.manager.internal.server.ClusterTestBase;
@@ -127,15 +127,15 @@ class SecretReconcilerTest extends ClusterTestBase {
 
     @Test
     void keepsCredentialUntilItIsRevoked() throws IOException {
-        pass().reconcileCredential(secret, AccessLevel.ADMIN);
+        pass().reconcileCredential(secret, OperatorRole.ADMIN);
         String first = value(CREDENTIAL);
-        pass().reconcileCredential(secret, AccessLevel.ADMIN);
+        pass().reconcileCredential(secret, OperatorRole.ADMIN);
         assertEquals(first, value(CREDENTIAL));
 
         RestFabricClient.open(Files.writeString(root.resolve(OPERATOR_FILE), value(OPERATOR_FILE)))
                 .revokeOperator(
                         OperatorCredential.parse(first).orElseThrow().id().text());
-        pass().reconcileCredential(secret, AccessLevel.ADMIN);
+        pass().reconcileCredential(secret, OperatorRole.ADMIN);
         assertNotEquals(first, value(CREDENTIAL));
     }
 
@@ -143,7 +143,7 @@ class SecretReconcilerTest extends ClusterTestBase {
     void issuesNothingThatItCannotStore() {
         readOnly = true;
         assertThrows(IOException.class, () -> renews(PEERS));
-        assertThrows(IOException.class, () -> pass().reconcileCredential(secret, AccessLevel.VIEWER));
+        assertThrows(IOException.class, () -> pass().reconcileCredential(secret, OperatorRole.VIEWER));
         assertEquals(List.of(), tokenStates());
         assertEquals(1, api.listOperators().value().size());
     }

@@ -58,7 +58,7 @@ class ImportCommandTest {
         List<Prefix> hub =
                 manager.fabric().view().cluster().orElseThrow().pools().subList(0, 1);
         TestCluster.submit(
-                manager, new InternalCommand.OfferRoutes(gateway.identity().node(), hub));
+                manager, new InternalCommand.AdvertiseRoutes(gateway.identity().node(), hub));
     }
 
     @AfterAll

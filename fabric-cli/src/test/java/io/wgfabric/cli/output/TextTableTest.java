@@ -52,7 +52,7 @@ class TextTableTest extends ClusterTestBase {
     void wideNodeTableHasExtraColumns() {
         List<NodeInfo> nodes = List.of(ApiResponseFixtures.node(1, "web-1", """
                 "status":"online","addresses":["100.64.0.5"],"cause":"joined","version":"0.1.9","backend":"kernel",
-                "peers":3,"from":"192.0.2.7","applied":9,"tags":["site=berlin"]"""));
+                "peers":3,"remoteAddress":"192.0.2.7","applied":9,"tags":["site=berlin"]"""));
 
         assertEquals(
                 "ID                NAME    ROLE   STATUS   ADDRESSES    LAST SEEN   ROTATION",

@@ -83,7 +83,7 @@ final class TestCertificateAuthority {
         KeyStore keys = KeyStore.getInstance("PKCS12");
         keys.load(null, null);
         keys.setKeyEntry("own", memberKeys.getPrivate(), PASSWORD, new Certificate[] {signed, certificate});
-        keys.setCertificateEntry("authority", certificate);
+        keys.setCertificateEntry("ca", certificate);
         return keys;
     }
 

@@ -16,7 +16,6 @@ import io.wgfabric.manager.client.model.AuditPage;
 import io.wgfabric.manager.client.model.CreateTokenResponse;
 import io.wgfabric.manager.client.model.DnsResponse;
 import io.wgfabric.manager.client.model.NodeInfo;
-import io.wgfabric.manager.client.model.PairInfo;
 import io.wgfabric.manager.client.model.PolicyExplanation;
 import io.wgfabric.manager.client.model.PolicyImpact;
 import io.wgfabric.manager.client.model.PolicyResponse;
@@ -24,6 +23,7 @@ import io.wgfabric.manager.client.model.PolicyVersionInfo;
 import io.wgfabric.manager.client.model.ProbeResponse;
 import io.wgfabric.manager.client.model.StatusResponse;
 import io.wgfabric.manager.client.model.TokenDetails;
+import io.wgfabric.manager.client.model.TunnelInfo;
 import io.wgfabric.manager.internal.client.RestFabricClient;
 import java.io.IOException;
 import java.io.InputStream;
@@ -84,7 +84,7 @@ public interface FabricClient {
     ManagerResponse<ProbeResponse> probe(String node, String peer);
 
     /** Lists a node's tunnels that are not idle, with the path of each. */
-    ManagerResponse<List<PairInfo>> listPairs(String node);
+    ManagerResponse<List<TunnelInfo>> listPairs(String node);
 
     /** Approves a pending node, or the name that a node chose for itself. */
     ManagerResponse<NodeInfo> approveNode(String node);

@@ -14,8 +14,8 @@ function accessCheck() {
   return el("section", { class: "card stack" }, el("h2", {}, "Check the active policy"), form("Check access", fields, async (values) => {
     try {
       const result = await get(`/v1/policy/explain?${new URLSearchParams(values)}`);
-      output.className = `notice ${result.open ? "good" : "mild"}`;
-      output.textContent = `${result.open ? "Yes" : "No"}: ${result.why}`;
+      output.className = `notice ${result.allowed ? "good" : "mild"}`;
+      output.textContent = `${result.allowed ? "Yes" : "No"}: ${result.reason}`;
     } catch (error) {
       output.className = "notice grave";
       output.textContent = error.message;
@@ -36,7 +36,7 @@ export function mount(container, context) {
       render(problems,
         ...(cluster.policy?.failedTests ?? []).map((failure) => el("p", { class: "notice grave" }, `The active policy fails a test: ${failure}`)),
         current.unfiltered.length > 0 && table("These nodes cannot enforce the policy. Current agents keep their tunnel down; older ones accept all traffic",
-          ["Node", "Reason"], current.unfiltered.map((node) => [nodeLink(node.name), node.why])));
+          ["Node", "Reason"], current.unfiltered.map((node) => [nodeLink(node.name), node.reason])));
       const fingerprint = JSON.stringify(versions);
       if (fingerprint !== lastFingerprint) {
         lastFingerprint = fingerprint;

@@ -8,7 +8,7 @@ export const title = "Addresses";
 export const description = "The pools from which nodes get their overlay addresses.";
 
 async function release(allocation, context) {
-  const confirmed = await confirmDialog(`Release ${allocation.address}?`, "This deletes the reservation or, if there is none, ends the address’s cool-down.", "Release", [], true);
+  const confirmed = await confirmDialog(`Release ${allocation.address}?`, "This deletes the reservation or, if there is none, ends the address’s cooldown.", "Release", [], true);
   if (confirmed) {
     await runAction(() => mutate("DELETE", `/v1/ipam/addresses/${encodeURIComponent(allocation.address)}`), `${allocation.address} released`);
     context.refresh();
@@ -60,15 +60,15 @@ export function mount(container, context) {
         return;
       }
       lastFingerprint = fingerprint;
-      render(poolTable, table("Address pools", ["Pool", "Size", "Leased", "Reserved", "In cool-down", "Actions"],
-        pools.map((pool) => [copyable(pool.pool), sortBy(pool.size, pool.size > 1e15 ? Number(pool.size).toExponential(1) : String(pool.size)), String(pool.leased), String(pool.reserved), String(pool.resting),
+      render(poolTable, table("Address pools", ["Pool", "Size", "Leased", "Reserved", "In cooldown", "Actions"],
+        pools.map((pool) => [copyable(pool.pool), sortBy(pool.size, pool.size > 1e15 ? Number(pool.size).toExponential(1) : String(pool.size)), String(pool.leased), String(pool.reserved), String(pool.cooldown),
           context.isAdmin && pool.leased === 0 ? button("Remove", pool.pool, () => removePool(pool, context), "danger") : ""]),
         "No address pools."));
-      render(addressTable, table(`${allocations.length} addresses leased, reserved or in cool-down`,
+      render(addressTable, table(`${allocations.length} addresses leased, reserved or in cooldown`,
         ["Address", "State", "Node", "Reserved for", "Available", "Actions"],
         allocations.map((allocation) => [copyable(allocation.address), status(allocation.state), allocation.node && nodeLink(allocation.name ?? allocation.node, allocation.node), allocation.reservedFor ?? "",
           allocation.usableFrom ? relativeTime(allocation.usableFrom) : "",
-          context.canWrite && (allocation.reservedFor || allocation.state === "resting")
+          context.canWrite && (allocation.reservedFor || allocation.state === "cooldown")
             ? button("Release", allocation.address, () => release(allocation, context))
             : ""]),
         "No addresses in use."));

@@ -12,7 +12,7 @@ const TIMEOUT_MILLIS = 20_000;
 const MAX_PAGES = 20;
 
 async function send(method, path, headers, body) {
-  const request = { method, headers: { "Fabric-Page": "1", ...headers }, signal: AbortSignal.timeout(TIMEOUT_MILLIS) };
+  const request = { method, headers: { "Fabric-CSRF": "1", ...headers }, signal: AbortSignal.timeout(TIMEOUT_MILLIS) };
   if (body !== undefined) {
     // A string is YAML that the user typed.
     request.headers["Content-Type"] = typeof body === "string" ? "application/yaml" : "application/json";

@@ -3,7 +3,7 @@ import { get, redeem, signOut } from "./api.js";
 import { notify } from "./dialog.js";
 import { button, el, fragment, icon, link, refreshRelativeTimes, relativeTime, render } from "./dom.js";
 import { renderSignIn } from "./signin.js";
-import * as issues from "./trouble.js";
+import * as issues from "./issues.js";
 import * as overview from "./overview.js";
 import * as nodes from "./nodes.js";
 import * as node from "./node.js";
@@ -73,7 +73,7 @@ const setMenuOpen = (open) => menuButton.setAttribute("aria-expanded", open);
 
 function onSignedIn(newSession) {
   session = newSession;
-  userInfo.replaceChildren(`${session.name} (${session.access})`, button("Sign out", "sign-out", handleSignOut));
+  userInfo.replaceChildren(`${session.name} (${session.role})`, button("Sign out", "sign-out", handleSignOut));
   drafts = drafts.user === session.name ? drafts : { user: session.name };
   nav.replaceChildren(...NAVIGATION.map(navigationGroup));
   nav.hidden = menuButton.hidden = false;
@@ -124,8 +124,8 @@ function route() {
   main.setAttribute("aria-busy", "true");
   setTitle(view.title, view.description);
   activeView = view.mount(container, {
-    canWrite: session.access !== "viewer",
-    isAdmin: session.access === "admin",
+    canWrite: session.role !== "viewer",
+    isAdmin: session.role === "admin",
     item,
     params: new URLSearchParams(query),
     setParams: (params) => history.replaceState(null, "", fragment(path, params)),

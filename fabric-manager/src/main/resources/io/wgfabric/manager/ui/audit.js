@@ -20,9 +20,9 @@ const named = (id, name) => (name && id.startsWith("n-") ? nodeLink(name, id) : 
 export function auditTable(caption, matches, emptyText) {
   return el("div", { class: "audit" }, table(caption, ["Action", "Time (UTC)", "Actor", "Subject", "Detail"],
     matches.map(({ entry, actorName, subjectName, rejected }) => [
-      twoLines(entry.action, rejected && el("span", { class: "status refused" }, entry.outcome === "accepted" ? "rejected" : entry.outcome)),
+      twoLines(entry.action, rejected && el("span", { class: "status rejected" }, entry.outcome === "accepted" ? "rejected" : entry.outcome)),
       el("span", { title: `Entry ${entry.number}, revision ${entry.revision}` }, entry.time.slice(0, 19).replace("T", " ")),
-      twoLines(named(entry.actor.id, actorName), entry.actor.kind.toLowerCase() + (entry.actor.from ? ` from ${entry.actor.from}` : "")),
+      twoLines(named(entry.actor.id, actorName), entry.actor.kind.toLowerCase() + (entry.actor.remoteAddress ? ` from ${entry.actor.remoteAddress}` : "")),
       named(entry.subject, subjectName),
       entry.detail]),
     emptyText, { sortable: false }));

@@ -29,7 +29,7 @@ function addDeviceForm(fields, send) {
   const result = el("div", { "aria-live": "polite" });
   const allFields = [field("Name", input("name", { required: true, maxlength: "63", placeholder: "phone-1" })), ...fields, checkbox("exit", "Route all traffic through the tunnel")];
   return el("section", { class: "card" }, form("Add device", allFields, async (values) => {
-    const created = await runAction(() => send({ name: values.name.trim(), exit: values.exit === "on" }, values), "Device added");
+    const created = await runAction(() => send({ name: values.name.trim(), useExitNode: values.exit === "on" }, values), "Device added");
     if (created) {
       showConfig(result, created);
     }

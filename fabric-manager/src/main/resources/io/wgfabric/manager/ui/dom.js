@@ -49,10 +49,7 @@ export function summaryCards(entries) {
     ...entries.map(([name, value]) => el("div", {}, el("dt", {}, name), el("dd", {}, value))));
 }
 
-/** Display text for states whose API value or CSS class differs from the term shown to users. */
-const STATE_LABELS = { resting: "cool-down", offered: "advertised" };
-
-export const status = (state) => el("span", { class: `status ${state}` }, STATE_LABELS[state] ?? state.replaceAll("-", " "));
+export const status = (state) => el("span", { class: `status ${state}` }, state.replaceAll("-", " "));
 
 export const mono = (text) => el("span", { class: "mono" }, text);
 

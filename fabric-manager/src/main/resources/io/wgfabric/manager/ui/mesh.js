@@ -30,15 +30,15 @@ async function fetchAllReports(nodes) {
   const reports = new Map();
   let next = "";
   while (reports.size < MAX_MATRIX_NODES && next !== undefined && next !== null) {
-    const page = await get(`/v1/mesh/pairs?limit=100${next === "" ? "" : `&after=${next}`}`);
-    page.items.forEach((item) => reports.set(item.node, new Map(item.pairs.map(parseReport))));
+    const page = await get(`/v1/mesh/tunnels?limit=100${next === "" ? "" : `&after=${next}`}`);
+    page.items.forEach((item) => reports.set(item.node, new Map(item.tunnels.map(parseReport))));
     next = page.next;
   }
   return reports;
 }
 
 async function fetchNodeReports(node) {
-  const rows = await list(`/v1/nodes/${encodeURIComponent(node.id)}/pairs`);
+  const rows = await list(`/v1/nodes/${encodeURIComponent(node.id)}/tunnels`);
   // This endpoint identifies a relay by its name, which is unique, rather than by its ID.
   return new Map([[node.id, new Map(rows.map((row) => [row.node, row]))]]);
 }

@@ -37,7 +37,7 @@ function endpoints({ endpoints: { addresses: hosts, mainPort, reflexive }, devic
   return properties("Endpoints", [
     ["Advertised", hosts.length > 0 ? copyableList(hosts.map((host) => hostPort(host, mainPort))) : "None (outbound only)"],
     ["Outside NAT", reflexive && copyable(reflexive.endpoint)],
-    ["NAT mapping", reflexive && (reflexive.independent ? "Endpoint-independent" : "Endpoint-dependent")],
+    ["NAT mapping", reflexive && (reflexive.endpointIndependent ? "Endpoint-independent" : "Endpoint-dependent")],
     ["Connects from", (device?.endpoint ?? from) && copyable(device?.endpoint ?? from)],
     ["Gateway", device?.gateway && nodeLink(device.gateway)],
     ["REST API", services && copyable(services.api)],
@@ -61,7 +61,7 @@ function peerTable(pairs) {
     }), "No active peers. Tunnels connect on demand.", { maxRows: MAX_PEER_ROWS });
 }
 
-const warnings = (node) => [node.open && `No packet filter: ${node.open}`, node.drift && `Configuration drift: ${node.drift}`]
+const warnings = (node) => [node.filterError && `No packet filter: ${node.filterError}`, node.drift && `Configuration drift: ${node.drift}`]
   .map((text) => text && el("p", { class: "notice grave" }, text));
 
 async function findNode(idOrName) {
@@ -88,7 +88,7 @@ export function mount(container, context) {
       const exists = node.status !== "removed";
       const hasAgent = exists && !node.device;
       const [history, dns, pairs] = await Promise.all([
-        search({ subject: node.id, limit: MAX_HISTORY_ENTRIES }), exists ? get("/v1/dns") : null, hasAgent ? list(`/v1/nodes/${node.id}/pairs`) : []]);
+        search({ subject: node.id, limit: MAX_HISTORY_ENTRIES }), exists ? get("/v1/dns") : null, hasAgent ? list(`/v1/nodes/${node.id}/tunnels`) : []]);
       context.setTitle(node.name, status(node.status), " ", node.cause, " · changed ", relativeTime(node.statusSince),
         ...(node.statusUntil ? [" · ends ", relativeTime(node.statusUntil)] : []));
       render(context.toolbar, exists && actionButtons(node, context));

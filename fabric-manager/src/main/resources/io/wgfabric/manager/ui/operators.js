@@ -12,13 +12,13 @@ const ROLES = ["viewer", "operator", "admin"].map((role) => [role, role]);
 const base64 = (bytes) => btoa(String.fromCharCode(...bytes));
 
 /** Creates a credential as the CLI does: the secret is generated locally, and only its hash is sent to the managers. */
-async function createCredential(name, access) {
+async function createCredential(name, role) {
   const id = `o-${crypto.getRandomValues(new BigUint64Array(1))[0].toString(32).padStart(13, "0")}`;
   const secret = crypto.getRandomValues(new Uint8Array(32));
   const secretHash = base64(new Uint8Array(await crypto.subtle.digest("SHA-256", secret)));
-  const { cluster, managers, authority } = await mutate("POST", "/v1/operators", { id, name, access, secretHash });
+  const { cluster, managers, caCertificate } = await mutate("POST", "/v1/operators", { id, name, role, secretHash });
   const credential = `wgfop.${id}.${base64(secret).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "")}`;
-  download(`${name}.json`, JSON.stringify({ cluster, managers, authority, credential }));
+  download(`${name}.json`, JSON.stringify({ cluster, managers, caCertificate, credential }));
 }
 
 async function revoke(operator, context) {
@@ -29,9 +29,9 @@ async function revoke(operator, context) {
 }
 
 function addOperatorForm(context) {
-  const fields = [field("Name", input("name", { required: true, maxlength: "63" })), field("Role", select("access", ROLES))];
+  const fields = [field("Name", input("name", { required: true, maxlength: "63" })), field("Role", select("role", ROLES))];
   return el("section", { class: "card" }, form("Add operator", fields, async (values, formElement) => {
-    await runAction(() => createCredential(values.name.trim(), values.access).then(() => formElement.reset()), "Operator added. The downloaded file is the only copy of the credential.");
+    await runAction(() => createCredential(values.name.trim(), values.role).then(() => formElement.reset()), "Operator added. The downloaded file is the only copy of the credential.");
     context.refresh();
   }));
 }
@@ -44,7 +44,7 @@ export function mount(container, context) {
       const [operators, { provider }] = await Promise.all([list("/v1/operators"), get("/v1/identity-provider")]);
       render(rows,
         table("Operator credentials", ["Name", "Role", "Actions"],
-          operators.sort(byName).map((operator) => [operator.name, operator.access,
+          operators.sort(byName).map((operator) => [operator.name, operator.role,
             context.isAdmin ? button("Revoke", operator.id, () => revoke(operator, context), "danger") : ""]), ""),
         el("h2", {}, "Identity provider"),
         table(`Group mappings for ${provider?.issuer}`, ["Group", "Role"], Object.entries(provider?.roles ?? {}),

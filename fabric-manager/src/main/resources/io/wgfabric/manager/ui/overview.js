@@ -4,7 +4,7 @@ import { button, el, nodeLink, render, status, summaryCards } from "./dom.js";
 import { table } from "./table.js";
 import * as mesh from "./mesh.js";
 import { addNode } from "./tokens.js";
-import * as issues from "./trouble.js";
+import * as issues from "./issues.js";
 
 export const title = "Overview";
 export const description = "The health of the cluster and its tunnels.";

@@ -34,9 +34,9 @@ function toYaml(policy) {
 
 function describeImpact(impact) {
   const passed = `The policy is valid: ${count(impact.rules, "rule")}, ${count(impact.tests, "test")} passed.`;
-  return impact.closed === undefined
+  return impact.pairsLosingAccess === undefined
     ? passed
-    : `${passed} It would remove access for ${impact.closed} of ${impact.pairs} node pairs and add access for ${impact.opened}.`;
+    : `${passed} It would remove access for ${impact.pairsLosingAccess} of ${impact.pairs} node pairs and add access for ${impact.pairsGainingAccess}.`;
 }
 
 /** Creates the editor. It follows the active policy until the user changes the text; the draft survives navigation. */

@@ -13,8 +13,8 @@ async function setRoute(node, network, approve, context) {
     approve ? `Traffic to this subnet will be routed through ${node.name}.` : `Traffic to this subnet will no longer be routed through ${node.name}.`,
     approve ? "Approve" : "Withdraw", approve ? [checkbox("site", "Another router serves the same site (failover)")] : [], !approve);
   if (values) {
-    const networks = [...(node.routes ?? []).filter((route) => route !== network), ...(approve ? [network] : [])];
-    await runAction(() => mutate("PUT", `/v1/nodes/${node.id}/routes?same-site=${values.site === "on"}`, { networks }),
+    const routes = [...(node.routes ?? []).filter((route) => route !== network), ...(approve ? [network] : [])];
+    await runAction(() => mutate("PUT", `/v1/nodes/${node.id}/routes?same-site=${values.site === "on"}`, { routes }),
       `${network} ${approve ? "approved" : "withdrawn"}`);
     context.refresh();
   }
@@ -33,14 +33,14 @@ function routeRow(node, network, context) {
   return [
     el("span", {}, copyable(network), network.endsWith("/0") && el("small", {}, "exit node")),
     nodeLink(node.name, node.id),
-    status(!approved ? "offered" : node.standbyRoutes?.includes(network) ? "standby" : "approved"),
+    status(!approved ? "advertised" : node.standbyRoutes?.includes(network) ? "standby" : "approved"),
     context.canWrite ? button(approved ? "Withdraw" : "Approve", `${node.id} ${network}`, () => setRoute(node, network, !approved, context), approved ? "danger" : "") : ""];
 }
 
 /** Lists the subnets that nodes advertise. A node that advertises an address pool offers to be a hub instead. */
 export function routeTable(nodes, cluster, context) {
   const rows = nodes.flatMap((node) =>
-    (node.offeredRoutes ?? []).filter((network) => !cluster.pools.includes(network)).map((network) => routeRow(node, network, context)));
+    (node.advertisedRoutes ?? []).filter((network) => !cluster.pools.includes(network)).map((network) => routeRow(node, network, context)));
   return table("Subnet routes", ["Subnet", "Router", "State", "Actions"], rows,
     "No subnet routes. To advertise one, run “fabric peer advertise-routes 192.168.7.0/24” on the node.");
 }
@@ -50,12 +50,12 @@ export function mount(container, context) {
     async update(cluster) {
       const nodes = (await list("/v1/nodes")).sort(byName);
       const isPool = (network) => cluster.pools.includes(network);
-      const hubCandidates = nodes.filter((node) => node.backend !== "none").filter((node) => node.hub || node.role === "mgmt" || node.offeredRoutes?.some(isPool));
+      const hubCandidates = nodes.filter((node) => node.backend !== "none").filter((node) => node.hub || node.role === "mgmt" || node.advertisedRoutes?.some(isPool));
       render(container,
         routeTable(nodes, cluster, context),
         el("h2", {}, "Hubs"),
         table("Nodes that can forward traffic for other nodes", ["Node", "State", "Actions"],
-          hubCandidates.map((node) => [nodeLink(node.name, node.id), node.hub ? status("hub") : el("span", { class: "status offered" }, "eligible"),
+          hubCandidates.map((node) => [nodeLink(node.name, node.id), node.hub ? status("hub") : el("span", { class: "status advertised" }, "eligible"),
             context.canWrite ? button(node.hub ? "Disable hub" : "Enable hub", `hub ${node.id}`, () => setHub(node, context)) : ""]),
           "No nodes are eligible to be a hub."));
     },

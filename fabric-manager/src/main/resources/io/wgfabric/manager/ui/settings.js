@@ -20,7 +20,7 @@ async function editMeshSettings(context) {
     await runAction(async () => {
       await mutate("PUT", "/v1/mesh", { topology: values.topology, rotateEverySeconds: Math.round(values.days * DAY_SECONDS) || undefined });
       if ((values.preshared === "on") !== mesh.presharedKeys) {
-        await mutate("PUT", "/v1/mesh/preshared-keys", { on: !mesh.presharedKeys });
+        await mutate("PUT", "/v1/mesh/preshared-keys", { enabled: !mesh.presharedKeys });
       }
     }, "Changes saved");
     context.refresh();
@@ -47,7 +47,7 @@ export function mount(container, context) {
         properties("This manager", [
           ["Name", nodeLink(status.manager.name, status.manager.id)],
           ["Cluster", copyable(status.cluster)],
-          ["Version", `${status.version}, feature level ${status.level}, epoch ${status.epoch}`],
+          ["Version", `${status.version}, feature level ${status.featureLevel}, epoch ${status.epoch}`],
           ["Engine", status.engine],
           ["Raft", `${status.raft.role} in generation ${status.raft.generation}, term ${status.raft.term}, committed ${status.raft.committed}, applied ${status.raft.applied}`],
           ["State digest", status.digest && copyable(status.digest)],

@@ -21,7 +21,7 @@ async function readCredential(file) {
 
 function providerSignIn(provider, errorMessage) {
   const redirect = () => get("/v1/sign-in?begin=browser").then(
-    (response) => location.assign(response.authorization),
+    (response) => location.assign(response.authorizationUrl),
     (error) => { errorMessage.textContent = error.message; });
   return el("div", { class: "provider" },
     button(`Sign in with ${new URL(provider.issuer).hostname}`, "provider", redirect, "main"),
@@ -37,7 +37,7 @@ function providerSignIn(provider, errorMessage) {
 export function renderSignIn(container, reason, provider, onSignedIn) {
   const fileInput = el("input", { type: "file", id: "file", accept: ".json,application/json" });
   const credentialInput = el("input", { type: "password", id: "credential", autocomplete: "off", spellcheck: "false", placeholder: "wgfop.…" });
-  const errorMessage = el("p", { role: "alert", class: "refused" }, reason);
+  const errorMessage = el("p", { role: "alert", class: "rejected" }, reason);
   const form = el("form", {},
     field("Credential file (operator.json)", fileInput),
     field("Or paste a credential", credentialInput),

@@ -10,7 +10,7 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpsServer;
 import io.wgfabric.api.ApiProblemType;
 import io.wgfabric.api.CreateTokenRequest;
-import io.wgfabric.api.security.AccessLevel;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.manager.EmbeddedManager;
 import io.wgfabric.manager.client.model.CreateTokenResponse;
 import io.wgfabric.manager.client.model.NodeInfo;
@@ -74,7 +74,7 @@ class FabricClientTest {
         ManagerResponse<CreateTokenResponse> created =
                 client.createToken(CreateTokenRequest.builder().tags("web").build());
         assertDecodesAllFields(created);
-        assertDecodesAllFields(client.getToken(created.value().row().id().text()));
+        assertDecodesAllFields(client.getToken(created.value().info().id().text()));
         Stream.of(client.getStatus(), client.listNodes(), client.listTokens(), client.listPools(), client.getDns())
                 .forEach(FabricClientTest::assertDecodesAllFields);
         assertDecodesAllFields(client.readAuditLog(false, null, 10));
@@ -83,7 +83,7 @@ class FabricClientTest {
     @Test
     void reportsProblemTypes() throws IOException {
         CreatedOperatorCredential created =
-                client.createOperator("dashboard", AccessLevel.VIEWER).value();
+                client.createOperator("dashboard", OperatorRole.VIEWER).value();
         RestFabricClient viewer =
                 RestFabricClient.open(Files.writeString(directory.resolve("viewer.json"), created.file()));
         FabricClientException forbidden = assertThrows(FabricClientException.class, viewer::removePolicy);

@@ -16,6 +16,6 @@ public final class SigningKeyNames {
      * CA is retired.
      */
     public static String crossCertificateName(int generation) {
-        return "authority-cross-" + generation;
+        return "ca-cross-" + generation;
     }
 }

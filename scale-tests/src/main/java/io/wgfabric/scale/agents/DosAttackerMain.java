@@ -72,7 +72,7 @@ public final class DosAttackerMain {
         List<InputStream> streams = new ArrayList<>();
         for (int i = 0; !Thread.currentThread().isInterrupted(); i++) {
             NodeEndpoints endpoints = SimulatedNodeCredentials.endpoints(65_000, 1_000 + i % 60_000);
-            attempt(() -> client.call("PUT", nodePath + "/reach", Map.of("endpoints", endpoints), Void.class));
+            attempt(() -> client.call("PUT", nodePath + "/endpoints", Map.of("endpoints", endpoints), Void.class));
             attempt(() -> client.call("POST", nodePath + "/rotate", null, Void.class));
             attempt(() -> client.call("POST", "/v1/tokens", Map.of("role", "mgmt"), Void.class));
             attempt(() -> streams.add(client.openStream("/v1/watch")));

@@ -323,7 +323,7 @@ final class SimulatedAgent {
                 checkExpected(NetmapVersion.payload(signed) + signed.deltas());
                 verifiedNetmap =
                         verifiedNetmap == null ? null : joinedNode.verifier().verify(signed, 1);
-            } else if (line.startsWith("{\"gone\":")) {
+            } else if (line.startsWith("{\"excluded\":")) {
                 counters.removalNotices.increment();
             }
         } catch (MissedNetmapDeltaException e) {

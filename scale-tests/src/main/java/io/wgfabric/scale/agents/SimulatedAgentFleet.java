@@ -122,7 +122,7 @@ final class SimulatedAgentFleet implements AutoCloseable {
         agents().forEach(agent -> agent.expect(json.substring(0, json.length() - 1)));
         ControlPlaneClient client = new ControlPlaneClient(node.tls(), targetManagers, null);
         long start = System.nanoTime();
-        putWithRetry(client, "/v1/nodes/" + node.node().id() + "/reach", new EndpointUpdateRequest(endpoints));
+        putWithRetry(client, "/v1/nodes/" + node.node().id() + "/endpoints", new EndpointUpdateRequest(endpoints));
         ackLatency.recordSince(start);
         return start;
     }

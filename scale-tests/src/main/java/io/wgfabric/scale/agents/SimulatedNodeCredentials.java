@@ -71,7 +71,7 @@ public record SimulatedNodeCredentials(
         if (ca == null || netmap == null) {
             throw new CryptoException("join response contains no netmap");
         }
-        TrustBundle trustBundle = TrustBundle.of(ca).update(response.authorities(), CLOCK.instant());
+        TrustBundle trustBundle = TrustBundle.of(ca).update(response.trustBundle(), CLOCK.instant());
         ClusterTrustManager trust = new ClusterTrustManager(
                 () -> trustBundle, token.cluster(), node -> node.role() == NodeRole.MGMT, CLOCK);
         ReloadableKeyManager keyManager =
@@ -87,7 +87,7 @@ public record SimulatedNodeCredentials(
 
     private static JoinResponse joinWithRetry(ControlPlaneClient client, JoinRequest request) {
         // Retries reuse the request ID; otherwise the node name would be taken after a lost response.
-        String requestId = request.request().text();
+        String requestId = request.requestId().text();
         for (int attempt = 1; ; attempt++) {
             try {
                 return client.call("POST", "/v1/join", request, JoinResponse.class, requestId);

@@ -75,7 +75,7 @@ public final class JoinBenchmarkManagerMain implements BenchmarkRpcServer.LogBac
                 .text();
         MeshSettings policy = new MeshSettings(Topology.parse(System.getProperty("bench.topology", "hub")), null);
         fabric.fabric()
-                .submit(ACTOR, new RequestId("topology"), new Command.SetMeshPolicy(policy))
+                .submit(ACTOR, new RequestId("topology"), new Command.SetMeshSettings(policy))
                 .toCompletableFuture()
                 .join()
                 .orThrow();

@@ -60,7 +60,7 @@ final class JoinLoadClient implements BenchmarkWriteClient {
                 .build();
         URI uri = URI.create("https://" + address + "/v1/join");
         Function<JoinRequest, CompletableFuture<?>> transport = join -> {
-            String requestId = join.request().text();
+            String requestId = join.requestId().text();
             HttpRequest request = HttpRequest.newBuilder(uri)
                     .header("Content-Type", "application/json")
                     .header("Idempotency-Key", requestId)
@@ -96,7 +96,7 @@ final class JoinLoadClient implements BenchmarkWriteClient {
                 (SSLSocket) sslContext.getSocketFactory().createSocket(manager.getAddress(), manager.getPort())) {
             String headers = "POST /v1/join HTTP/1.1\r\nHost: " + BenchmarkMemberConfig.formatAddress(manager)
                     + "\r\nContent-Type: application/json\r\nConnection: close\r\nIdempotency-Key: "
-                    + request.request().text() + "\r\nContent-Length: " + body.length + "\r\n\r\n";
+                    + request.requestId().text() + "\r\nContent-Length: " + body.length + "\r\n\r\n";
             OutputStream out = socket.getOutputStream();
             out.write(headers.getBytes(US_ASCII));
             out.write(body);

@@ -12,10 +12,10 @@ import io.wgfabric.api.security.Actor;
 import io.wgfabric.cli.cds.CdsTrainingRun;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.Command.SetHub;
-import io.wgfabric.core.internal.command.Command.SetMeshPolicy;
+import io.wgfabric.core.internal.command.Command.SetMeshSettings;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
-import io.wgfabric.core.internal.state.InternalCommand.OfferRoutes;
+import io.wgfabric.core.internal.state.InternalCommand.AdvertiseRoutes;
 import io.wgfabric.jgroups.internal.JGroupsReplicatedLog;
 import io.wgfabric.jgroups.internal.StoppedRaftLog;
 import io.wgfabric.jgroups.internal.transport.TcpNetwork;
@@ -193,9 +193,9 @@ public final class ManagerFootprintBenchmark {
                 .join()
                 .node()
                 .id();
-        submit(fabric, new OfferRoutes(hub, POOLS));
+        submit(fabric, new AdvertiseRoutes(hub, POOLS));
         submit(fabric, new SetHub(hub, true));
-        submit(fabric, new SetMeshPolicy(new MeshSettings(Topology.HUB, null)));
+        submit(fabric, new SetMeshSettings(new MeshSettings(Topology.HUB, null)));
     }
 
     private void submit(DefaultEmbeddedFabric fabric, Command command) {
@@ -239,7 +239,7 @@ public final class ManagerFootprintBenchmark {
         long maxNanos = 0;
         while (!until.isDone()) {
             long startNanos = System.nanoTime();
-            submit(fabric, new SetMeshPolicy(new MeshSettings(Topology.HUB, null)));
+            submit(fabric, new SetMeshSettings(new MeshSettings(Topology.HUB, null)));
             maxNanos = Math.max(maxNanos, System.nanoTime() - startNanos);
         }
         return maxNanos / 1e6;

@@ -173,7 +173,7 @@ final class ChaosTestHarness implements AutoCloseable {
         summary.put("seconds", Math.round(elapsedSeconds()));
         Map<String, Object> operations = new LinkedHashMap<>();
         operations.put("ok", recorder.ok.sum());
-        operations.put("refused", recorder.rejected.sum());
+        operations.put("rejected", recorder.rejected.sum());
         operations.put("notDone", recorder.failed.sum());
         operations.put("unknownAtFirst", recorder.initiallyIndeterminate.sum());
         operations.put("answeredLater", recorder.resolved.sum());

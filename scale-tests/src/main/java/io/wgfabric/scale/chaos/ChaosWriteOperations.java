@@ -85,7 +85,7 @@ final class ChaosWriteOperations {
         public ApiRequest request() {
             Random random = new Random(seed);
             Map<String, Object> body = Map.ofEntries(
-                    entry("request", requestId),
+                    entry("requestId", requestId),
                     entry("token", token.text()),
                     entry("role", NodeRole.PEER),
                     entry("name", requestId),

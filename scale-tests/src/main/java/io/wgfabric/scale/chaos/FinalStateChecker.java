@@ -107,7 +107,7 @@ final class FinalStateChecker {
                 // The manager hashes its whole state, which is large after a long run. A retry would only add load.
                 cluster.fabric
                         .restClient()
-                        .get(host, "/v1/status?exact=true", TIMEOUT)
+                        .get(host, "/v1/status?digest=true", TIMEOUT)
                         .ifPresent(status -> {
                             long revision = status.path("revision").asLong(0);
                             recorder.recordDigest(host.name(), status);

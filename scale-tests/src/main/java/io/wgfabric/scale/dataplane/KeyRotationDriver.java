@@ -49,7 +49,7 @@ public final class KeyRotationDriver {
 
     /** Returns whether no node still needs a key rotation. Returns false if the manager is too busy to respond. */
     boolean isRotationComplete() {
-        return fabric.restClient().get("/v1/mesh").path("toBeRotated").asLong(-1) == 0
+        return fabric.restClient().get("/v1/mesh").path("pendingRotations").asLong(-1) == 0
                 && fabric.nodes().stream().allMatch(this::isIdle);
     }
 

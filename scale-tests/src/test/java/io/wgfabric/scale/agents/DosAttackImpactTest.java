@@ -134,15 +134,15 @@ final class DosAttackImpactTest {
         }
         assertEquals(REQUESTS, succeeded, attacker);
         long start = System.nanoTime();
-        admin.call("POST", "/v1/signing-keys/config/rotate", null, String.class);
+        admin.call("POST", "/v1/signing-keys/netmap/rotate", null, String.class);
         Await.until(
                 "the new signing key to become active",
                 ROTATION_TIMEOUT,
-                () -> configSigningKey(admin).path("used").asInt()
-                        == configSigningKey(admin).path("newest").asInt());
+                () -> netmapSigningKey(admin).path("active").asInt()
+                        == netmapSigningKey(admin).path("newest").asInt());
         Duration rotationTime = Duration.ofNanos(System.nanoTime() - start);
-        int oldestGeneration = configSigningKey(admin).path("oldest").asInt();
-        admin.call("POST", "/v1/signing-keys/config/retire", Map.of("generation", oldestGeneration), String.class);
+        int oldestGeneration = netmapSigningKey(admin).path("oldest").asInt();
+        admin.call("POST", "/v1/signing-keys/netmap/retire", Map.of("generation", oldestGeneration), String.class);
         JsonNode firstEntry = items(admin, "/v1/audit?limit=1&after=0").path(0);
         assertEquals(1, firstEntry.path("number").asLong(), "audit log must still start at entry 1: " + firstEntry);
         return List.of(
@@ -159,9 +159,9 @@ final class DosAttackImpactTest {
                 .path("items");
     }
 
-    private static JsonNode configSigningKey(ControlPlaneClient admin) {
+    private static JsonNode netmapSigningKey(ControlPlaneClient admin) {
         for (JsonNode key : items(admin, "/v1/signing-keys")) {
-            if (key.path("key").asString().equals("config")) {
+            if (key.path("key").asString().equals("netmap")) {
                 return key;
             }
         }

@@ -157,7 +157,7 @@ final class SustainedDosAttackTest {
                     .readTree(admin.call("GET", "/v1/audit?limit=1000&after=" + cursor, null, String.class))
                     .path("items");
             for (JsonNode item : items) {
-                missing.remove(item.path("request").asString());
+                missing.remove(item.path("requestId").asString());
                 cursor = item.path("number").asLong();
             }
         } while (!items.isEmpty());

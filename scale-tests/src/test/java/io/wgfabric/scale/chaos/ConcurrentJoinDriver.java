@@ -137,7 +137,7 @@ final class ConcurrentJoinDriver {
 
     private static String auditRequestId(JoinRequest request, KeyPair keyPair) {
         Bytes digest = Bytes.sha256(
-                request.request().text().getBytes(StandardCharsets.UTF_8),
+                request.requestId().text().getBytes(StandardCharsets.UTF_8),
                 new byte[1],
                 keyPair.getPublic().getEncoded());
         return "join:" + digest.hex();

@@ -139,7 +139,7 @@ class SingleUseTokenTest {
                 String joinOutcome =
                         outcome.equals("accepted") ? entry.path("subject").asString("") : outcome;
                 assertNull(
-                        actual.put(entry.path("request").asString(""), joinOutcome),
+                        actual.put(entry.path("requestId").asString(""), joinOutcome),
                         round + ": duplicate audit entry: " + entry);
             }
         }

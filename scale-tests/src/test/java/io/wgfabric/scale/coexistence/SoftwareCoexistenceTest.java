@@ -204,8 +204,8 @@ final class SoftwareCoexistenceTest extends NamespaceTestBase {
                         host.runProgram(List.of("doctor", "-o", "json")).out())
                 .valueStream()
                 .filter(finding -> !finding.path("result").asString().equals("ok"))
-                .map(finding -> finding.path("found").asString() + ": "
-                        + finding.path("mend").asString())
+                .map(finding -> finding.path("message").asString() + ": "
+                        + finding.path("remedy").asString())
                 .collect(Collectors.joining("; "));
     }
 }

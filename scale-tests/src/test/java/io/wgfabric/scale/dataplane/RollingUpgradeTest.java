@@ -86,7 +86,7 @@ final class RollingUpgradeTest {
             Path sealingKey = directory.resolve("sealing.key");
             first.runChecked(
                     "cp", first.local().dataDirectory().resolve("sealing.key").toString(), sealingKey.toString());
-            int featureLevel = cluster.runCliJson("status").path("level").asInt();
+            int featureLevel = cluster.runCliJson("status").path("featureLevel").asInt();
             measure("upgrade all nodes", cluster.peers(), () -> {
                 cluster.nodes().forEach(node -> switchVersion(node, newLauncher));
                 awaitVersion(NEXT_VERSION, FeatureLevels.LATEST);
@@ -149,7 +149,11 @@ final class RollingUpgradeTest {
                             && node.path("version").asString("").equals(version))
                     .count();
             return matching == cluster.nodes().size()
-                    && cluster.restClient().get("/v1/status").path("level").asInt() == featureLevel;
+                    && cluster.restClient()
+                                    .get("/v1/status")
+                                    .path("featureLevel")
+                                    .asInt()
+                            == featureLevel;
         });
     }
 

@@ -155,7 +155,7 @@ final class WgQuickDeviceTest extends NamespaceTestBase {
     @Test
     void gatewayAppliesNewKeyAndCleansUpOnLeave() {
         String key = cluster.runCliJson("device", "gateways", "--new-key")
-                .at("/shared/key")
+                .at("/settings/key")
                 .asString();
         await(
                 "the gateway to apply the new key",

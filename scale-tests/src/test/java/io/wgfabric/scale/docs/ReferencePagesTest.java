@@ -120,7 +120,7 @@ final class ReferencePagesTest {
                 range(ClusterLimits.MIN_KEY_ROTATION_INTERVAL, ClusterLimits.MAX_KEY_ROTATION_INTERVAL));
         assertLimit("Timed quarantine", "up to " + ClusterLimits.MAX_QUARANTINE_DURATION.toDays() + "d");
         assertLimit("Device lifetime", "up to " + ClusterLimits.MAX_DEVICE_TTL.toDays() + "d");
-        assertLimit("Cool-down", ClusterLimits.ADDRESS_COOL_DOWN.toHours() + "h");
+        assertLimit("Cooldown", ClusterLimits.ADDRESS_COOLDOWN.toHours() + "h");
         assertLimit("Node certificate", CertificateAuthority.NODE_CERT_LIFETIME.toDays() + "d");
     }
 

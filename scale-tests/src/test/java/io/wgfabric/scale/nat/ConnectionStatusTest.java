@@ -66,7 +66,7 @@ final class ConnectionStatusTest extends NamespaceTestBase {
     private void awaitReported(FabricNode node, FabricNode peer, String path) {
         for (FabricNode manager : cluster.managers()) {
             await(manager + " to show " + node + " to " + peer + " as " + path, () -> {
-                JsonNode pairs = call(manager, "GET", "/v1/nodes/" + node.name() + "/pairs", null);
+                JsonNode pairs = call(manager, "GET", "/v1/nodes/" + node.name() + "/tunnels", null);
                 return entry(pairs.path("items"), peer)
                         .path("path")
                         .asString("idle")
@@ -114,7 +114,7 @@ final class ConnectionStatusTest extends NamespaceTestBase {
         awaitReported(a, b, "direct");
         for (FabricNode manager : cluster.managers()) {
             JsonNode probe = call(manager, "POST", "/v1/nodes/a/probe", new ProbeMessages.ProbeRequest("b"));
-            assertTrue(probe.path("answered").asBoolean(), manager + ": " + probe);
+            assertTrue(probe.path("reachable").asBoolean(), manager + ": " + probe);
         }
         assertEquals("DIRECT", localPath(a, b));
 

@@ -127,7 +127,7 @@ final class OverlayIsolationTest extends MultiSiteTestBase {
         setPolicy("{from: [%s], to: ['tag:gateway'], ports: [tcp/81]}".formatted(office.v4()));
         Address shared = Address.parse(cluster.restClient()
                 .get("/v1/gateways")
-                .at("/shared/addresses/0")
+                .at("/settings/addresses/0")
                 .asString());
         for (int port : new int[] {81, 82}) {
             assertEquals(port == 81, office.host().isConnectionRefused(shared, port));

@@ -187,7 +187,7 @@ public abstract class NamespaceTestBase {
     /** Returns whether a request to the policy explain API says that the connection is allowed. */
     protected final boolean policyAllows(String explainPath) {
         var explanation = cluster.restClient().sendWithRetry("GET", explainPath, null);
-        return explanation.path("open").asBoolean();
+        return explanation.path("allowed").asBoolean();
     }
 
     /** Starts counting packets with overlay addresses that travel outside the WireGuard tunnels. */

@@ -49,7 +49,7 @@ final class RestRequestForwarder {
         this.operator = operator;
         this.out = out;
         tls = TlsContexts.context(new ClusterTrustManager(
-                Certificates.decode(operator.authority()),
+                Certificates.decode(operator.caCertificate()),
                 operator.cluster(),
                 identity -> identity.role() == NodeRole.MGMT,
                 InstantSource.system()));

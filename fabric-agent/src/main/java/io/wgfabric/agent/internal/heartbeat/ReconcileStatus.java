@@ -13,17 +13,22 @@ import java.util.List;
  *
  * @param applied the version of the last reconciled netmap
  * @param converged the latest netmap version that was fully applied
- * @param awaited the nodes that this node is waiting for, if nothing else is pending and they are few enough to report
+ * @param pendingHandshakes the nodes that this node is waiting for, if nothing else is pending and they are few enough to report
  * @param observedAt when the statistics were read
  */
 public record ReconcileStatus(
-        StateVersion applied, StateVersion converged, List<NodeId> awaited, PeerStats stats, Instant observedAt) {
+        StateVersion applied,
+        StateVersion converged,
+        List<NodeId> pendingHandshakes,
+        PeerStats stats,
+        Instant observedAt) {
     public static final ReconcileStatus NONE =
             new ReconcileStatus(StateVersion.NONE, StateVersion.NONE, List.of(), PeerStats.NONE, Instant.EPOCH);
 
     /** Returns the new status after a reconcile pass. The pass applied {@code plan} for the given netmap version. */
     public ReconcileStatus after(StateVersion version, ReconcilePlan plan, PeerStats newStats, Instant time) {
-        boolean reportAwaited = plan.changes().isEmpty() && plan.pendingPeers().size() <= Heartbeat.MAX_AWAITED;
+        boolean reportAwaited =
+                plan.changes().isEmpty() && plan.pendingPeers().size() <= Heartbeat.MAX_PENDING_HANDSHAKES;
         return new ReconcileStatus(
                 version,
                 plan.convergesWhenApplied() ? version : converged,
@@ -40,7 +45,7 @@ public record ReconcileStatus(
     public boolean hasSameProgress(ReconcileStatus previous) {
         return applied.equals(previous.applied)
                 && converged.equals(previous.converged)
-                && awaited.equals(previous.awaited)
+                && pendingHandshakes.equals(previous.pendingHandshakes)
                 && stats.livePeers() == previous.stats.livePeers();
     }
 }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Selects the tunnel reports for each heartbeat. If they do not all fit, it sends consecutive ranges that overlap, so
- * that a manager can infer which tunnels have gone idle; see {@link Heartbeat#pairs}. Not thread-safe.
+ * that a manager can infer which tunnels have gone idle; see {@link Heartbeat#tunnels}. Not thread-safe.
  */
 public final class PeerStatusSampler {
     private List<TunnelStatus> previous = List.of();
@@ -23,19 +23,19 @@ public final class PeerStatusSampler {
 
     /** Returns the reports for the next heartbeat, given all of them in the order of peer IDs. */
     public List<TunnelStatus> next(List<TunnelStatus> all) {
-        remaining = Math.max(0, (hasChanged(all) ? all.size() : remaining) - (Heartbeat.MAX_PAIRS - 1));
+        remaining = Math.max(0, (hasChanged(all) ? all.size() : remaining) - (Heartbeat.MAX_TUNNELS - 1));
         previous = all;
-        if (all.size() < Heartbeat.MAX_PAIRS) {
+        if (all.size() < Heartbeat.MAX_TUNNELS) {
             return all;
         }
         NodeId cursor = lastSent;
         long sent = all.stream()
-                .filter(report -> cursor != null && report.other().compareTo(cursor) <= 0)
+                .filter(report -> cursor != null && report.peer().compareTo(cursor) <= 0)
                 .count();
         List<TunnelStatus> rotated = new ArrayList<>(all);
         Collections.rotate(rotated, 1 - (int) sent);
-        lastSent = rotated.get(Heartbeat.MAX_PAIRS - 1).other();
-        return List.copyOf(rotated.subList(0, Heartbeat.MAX_PAIRS));
+        lastSent = rotated.get(Heartbeat.MAX_TUNNELS - 1).peer();
+        return List.copyOf(rotated.subList(0, Heartbeat.MAX_TUNNELS));
     }
 
     /** Returns whether the paths in all of these reports have been sent. Handshake ages do not count. */
@@ -50,6 +50,6 @@ public final class PeerStatusSampler {
     }
 
     private static TunnelStatus withoutAge(TunnelStatus report) {
-        return report.handshakeSeconds() == null ? report : TunnelStatus.direct(report.other(), 0L);
+        return report.handshakeSeconds() == null ? report : TunnelStatus.direct(report.peer(), 0L);
     }
 }

@@ -104,7 +104,7 @@ public final class EndpointDiscovery {
         boolean independent = external.stream().distinct().count() == 1;
         if (published != null
                 && external.contains(published.endpoint())
-                && (independent == published.independent() || external.size() == 1)) {
+                && (independent == published.endpointIndependent() || external.size() == 1)) {
             // A manager that comes or goes must not change the netmap of all nodes.
             return published;
         }

@@ -132,7 +132,7 @@ final class DnsServerTest {
                 1_420,
                 pools,
                 members,
-                null,
+                1,
                 null,
                 Topology.HUB,
                 null,

@@ -41,7 +41,7 @@ class PeerStatusSamplerTest {
     void managerLearnsExactlyTheActivePairs(int count) {
         AtomicLong nanos = new AtomicLong();
         NodePresenceTracker manager = new NodePresenceTracker(() -> Instant.EPOCH.plusNanos(nanos.incrementAndGet()));
-        reports(count).forEach(report -> manager.recordHeartbeat(report.other(), heartbeat(List.of())));
+        reports(count).forEach(report -> manager.recordHeartbeat(report.peer(), heartbeat(List.of())));
         NodeId self = NodeId.of(count);
         PeerStatusSampler sampler = new PeerStatusSampler();
         Random random = new Random(count);
@@ -50,7 +50,7 @@ class PeerStatusSamplerTest {
                     .filter(report -> random.nextInt(100) < percent)
                     .toList();
             for (int sent = 0; !sampler.hasReported(active); sent++) {
-                assertTrue(sent <= active.size() / (Heartbeat.MAX_PAIRS - 1), "too many heartbeats");
+                assertTrue(sent <= active.size() / (Heartbeat.MAX_TUNNELS - 1), "too many heartbeats");
                 manager.recordHeartbeat(self, heartbeat(sampler.next(active)));
             }
             assertEquals(active, manager.pairs(self));

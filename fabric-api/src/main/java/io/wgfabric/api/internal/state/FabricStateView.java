@@ -117,7 +117,7 @@ public interface FabricStateView {
      * themselves. This log is a separate hash chain of {@code ClusterLimits.MAX_ROUTINE_AUDIT_ENTRIES} entries, so that
      * a busy node cannot evict administrative entries.
      */
-    List<AuditEntry> routineAudit();
+    List<AuditEntry> nodeAudit();
 
     /** Returns the SHA-256 of the entire state, for comparing managers. As expensive as taking a snapshot. */
     Bytes digest();

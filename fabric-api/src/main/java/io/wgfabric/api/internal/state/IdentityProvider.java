@@ -1,7 +1,7 @@
 package io.wgfabric.api.internal.state;
 
 import io.wgfabric.api.common.TextEnum;
-import io.wgfabric.api.security.AccessLevel;
+import io.wgfabric.api.security.OperatorRole;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;
@@ -18,13 +18,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The settings of the OpenID Connect provider through which users sign in. A user's groups at the provider determine
- * the access level in the fabric. A client secret is not part of these settings; it is stored encrypted. Immutable.
+ * the role in the fabric. A client secret is not part of these settings; it is stored encrypted. Immutable.
  *
  * @param issuer the issuer URL, at most 256 characters; {@code https}, or {@code http} on a loopback address
  * @param client the fabric's client ID at the provider
  * @param scopes the scopes to request, which must include {@code openid}
  * @param groupsClaim the ID token or UserInfo claim that lists the user's groups; dots select a nested claim
- * @param roles the access level of each group; a user gets the highest level among their groups, and no access without
+ * @param roles the role of each group; a user gets the highest level among their groups, and no access without
  *     one
  * @param recheck how often an account is revalidated, from 5 seconds to 1 hour; an account that is disabled at the
  *     provider loses access within this time
@@ -38,7 +38,7 @@ public record IdentityProvider(
         String client,
         List<String> scopes,
         String groupsClaim,
-        Map<String, AccessLevel> roles,
+        Map<String, OperatorRole> roles,
         Duration recheck,
         @Nullable String ca,
         @Nullable ClientAuthMethod clientAuthMethod,
@@ -135,7 +135,7 @@ public record IdentityProvider(
             String client,
             List<String> scopes,
             String groupsClaim,
-            Map<String, AccessLevel> roles,
+            Map<String, OperatorRole> roles,
             Duration recheck) {
         this(issuer, client, scopes, groupsClaim, roles, recheck, null, null, null);
     }
@@ -153,8 +153,8 @@ public record IdentityProvider(
         return SECURE_URL_PATTERN.matcher(url).matches();
     }
 
-    /** Returns the highest access level granted to any of the groups, or empty if none of them has a role. */
-    public Optional<AccessLevel> accessLevelFor(Collection<String> groups) {
+    /** Returns the highest role granted to any of the groups, or empty if none of them has a role. */
+    public Optional<OperatorRole> accessLevelFor(Collection<String> groups) {
         return groups.stream().map(roles::get).filter(Objects::nonNull).max(Comparator.naturalOrder());
     }
 }

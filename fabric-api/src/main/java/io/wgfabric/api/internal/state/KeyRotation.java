@@ -9,11 +9,11 @@ import java.time.Instant;
  * main interface, and move to the spare one meanwhile to avoid packet loss.
  *
  * @param phase the step that the rotation has reached
- * @param began when the rotation was requested
- * @param since the revision at which the current phase started; nodes that have converged on it have completed the
+ * @param started when the rotation was requested
+ * @param phaseRevision the revision at which the current phase started; nodes that have converged on it have completed the
  *     phase
  */
-public record KeyRotation(Phase phase, Instant began, Revision since) {
+public record KeyRotation(Phase phase, Instant started, Revision phaseRevision) {
 
     /** The phases of a key rotation, in the order in which a node passes through them. */
     public enum Phase implements TextEnum {

@@ -328,8 +328,8 @@ public record Node(
                 : enrollment;
         Instant keysSince = keyState.since != null && keyState.since.isAfter(now) ? now : keyState.since;
         KeyRotation rotation = rotation();
-        if (rotation != null && rotation.began().isAfter(now)) {
-            rotation = new KeyRotation(rotation.phase(), now, rotation.since());
+        if (rotation != null && rotation.started().isAfter(now)) {
+            rotation = new KeyRotation(rotation.phase(), now, rotation.phaseRevision());
         }
         KeyState newKeys = new KeyState(keys(), keysSince, rotation);
         return new Node(id, name, tags, newEnrollment, newStatus, newKeys, connectivity, nameOrigin);

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param hub whether the node forwards traffic between nodes that have no tunnel to each other; null for the default, which is
  *     true for a manager and false for a peer
- * @param offered the subnet routes that the node advertises, at most {@link ClusterLimits#MAX_ROUTES}; advertising a
+ * @param advertised the subnet routes that the node advertises, at most {@link ClusterLimits#MAX_ROUTES}; advertising a
  *     cluster pool signals that it is willing to be a hub
  * @param approved the advertised routes that an operator has approved
  * @param standby the approved routes for which another router of the same site is currently active; null for none
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record NodeRoutingConfig(
         @Nullable Boolean hub,
-        List<Prefix> offered,
+        List<Prefix> advertised,
         List<Prefix> approved,
         @Nullable List<Prefix> standby,
         @Nullable NodeId gateway,
@@ -32,21 +32,21 @@ public record NodeRoutingConfig(
     public static final NodeRoutingConfig NONE = new NodeRoutingConfig(null, List.of(), List.of());
 
     public NodeRoutingConfig {
-        offered = List.copyOf(offered);
+        advertised = List.copyOf(advertised);
         approved = List.copyOf(approved);
         // Normalize "none" to null so that a node without standby routes keeps its original serialized form.
         standby = standby == null || Collections.disjoint(standby, approved)
                 ? null
                 : approved.stream().filter(standby::contains).toList();
-        if (offered.size() > ClusterLimits.MAX_ROUTES || approved.size() > ClusterLimits.MAX_ROUTES) {
+        if (advertised.size() > ClusterLimits.MAX_ROUTES || approved.size() > ClusterLimits.MAX_ROUTES) {
             throw new IllegalArgumentException(
                     "a node can have at most " + ClusterLimits.MAX_ROUTES + " subnet routes");
         }
     }
 
     /** Creates routing settings in which all approved routes are active. The other components are null. */
-    public NodeRoutingConfig(@Nullable Boolean hub, List<Prefix> offered, List<Prefix> approved) {
-        this(hub, offered, approved, null, null, null, null);
+    public NodeRoutingConfig(@Nullable Boolean hub, List<Prefix> advertised, List<Prefix> approved) {
+        this(hub, advertised, approved, null, null, null, null);
     }
 
     /** Returns the approved routes for which this node is the active router. */
@@ -65,15 +65,15 @@ public record NodeRoutingConfig(
         List<Prefix> standbyRoutes = approved.stream()
                 .filter(candidate -> candidate.equals(route) ? !active : !activeBefore.contains(candidate))
                 .toList();
-        return new NodeRoutingConfig(hub, offered, approved, standbyRoutes, gateway, bypassed, tunnel);
+        return new NodeRoutingConfig(hub, advertised, approved, standbyRoutes, gateway, bypassed, tunnel);
     }
 
     public NodeRoutingConfig withGateway(@Nullable NodeId node) {
-        return new NodeRoutingConfig(hub, offered, approved, standby, node, bypassed, tunnel);
+        return new NodeRoutingConfig(hub, advertised, approved, standby, node, bypassed, tunnel);
     }
 
     public NodeRoutingConfig withTunnel(@Nullable DeviceTunnelOptions options) {
-        return new NodeRoutingConfig(hub, offered, approved, standby, gateway, bypassed, options);
+        return new NodeRoutingConfig(hub, advertised, approved, standby, gateway, bypassed, options);
     }
 
     public boolean isBypassed() {
@@ -82,11 +82,11 @@ public record NodeRoutingConfig(
 
     public NodeRoutingConfig withBypassed(boolean newBypassed) {
         return new NodeRoutingConfig(
-                hub, offered, approved, standby, gateway, newBypassed ? Boolean.TRUE : null, tunnel);
+                hub, advertised, approved, standby, gateway, newBypassed ? Boolean.TRUE : null, tunnel);
     }
 
     public NodeRoutingConfig withHub(boolean newHub) {
-        return new NodeRoutingConfig(newHub, offered, approved, standby, gateway, bypassed, tunnel);
+        return new NodeRoutingConfig(newHub, advertised, approved, standby, gateway, bypassed, tunnel);
     }
 
     /** Returns a copy with the given advertised routes. Routes that are no longer advertised lose their approval. */
@@ -96,6 +96,6 @@ public record NodeRoutingConfig(
     }
 
     public NodeRoutingConfig withApproved(List<Prefix> routes) {
-        return new NodeRoutingConfig(hub, offered, routes, standby, gateway, bypassed, tunnel);
+        return new NodeRoutingConfig(hub, advertised, routes, standby, gateway, bypassed, tunnel);
     }
 }

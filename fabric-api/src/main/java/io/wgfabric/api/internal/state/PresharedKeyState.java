@@ -8,14 +8,14 @@ package io.wgfabric.api.internal.state;
  * keys. Both ends therefore agree on the PSK, and enabling or disabling PSKs interrupts no tunnel.
  *
  * @param generation the generation of the newest secret, or 0 if there has never been one; never decreases
- * @param on whether the newest generation is active
+ * @param enabled whether the newest generation is active
  */
-public record PresharedKeyState(int generation, boolean on) {
+public record PresharedKeyState(int generation, boolean enabled) {
     /** The state of a cluster in which PSKs have never been enabled. */
     public static final PresharedKeyState INITIAL = new PresharedKeyState(0, false);
 
     public PresharedKeyState {
-        int minimum = on ? 1 : 0;
+        int minimum = enabled ? 1 : 0;
         if (generation < minimum) {
             throw new IllegalArgumentException(
                     "pre-shared key version must be at least " + minimum + ", got " + generation);
@@ -24,6 +24,6 @@ public record PresharedKeyState(int generation, boolean on) {
 
     /** Returns the version of the secret from which new PSKs are derived. 0 if PSKs are disabled. */
     public int activeGeneration() {
-        return on ? generation : 0;
+        return enabled ? generation : 0;
     }
 }

@@ -7,14 +7,14 @@ public enum SigningKeyType implements TextEnum {
     /** The key that signs join tokens. */
     TOKEN,
     /** The key that signs netmaps. */
-    CONFIG,
+    NETMAP,
     /** The CA key, which signs certificates. */
-    AUTHORITY;
+    CA;
 
     /**
      * Parses the lowercase name of a signing key type.
      *
-     * @throws IllegalArgumentException unless the text is {@code token}, {@code config} or {@code authority}
+     * @throws IllegalArgumentException unless the text is {@code token}, {@code netmap} or {@code ca}
      */
     public static SigningKeyType parse(String text) {
         for (SigningKeyType key : values()) {
@@ -22,6 +22,6 @@ public enum SigningKeyType implements TextEnum {
                 return key;
             }
         }
-        throw new IllegalArgumentException("signing key type must be 'token', 'config' or 'authority'");
+        throw new IllegalArgumentException("signing key type must be 'token', 'netmap' or 'ca'");
     }
 }

@@ -9,19 +9,19 @@ import java.util.Objects;
  * most two exist at a time.
  *
  * @param oldest the oldest generation whose signatures are still trusted
- * @param used the active generation, which signs
+ * @param active the active generation, which signs
  * @param newest the newest published generation, which every manager already trusts
  * @param since when any of these last changed
  */
-public record SigningKeyVersions(int oldest, int used, int newest, Instant since) {
+public record SigningKeyVersions(int oldest, int active, int newest, Instant since) {
     /** The version numbers of a signing key that has never been rotated. */
     public static final SigningKeyVersions INITIAL = new SigningKeyVersions(1, 1, 1, Instant.EPOCH);
 
     public SigningKeyVersions {
         Objects.requireNonNull(since);
-        if (oldest < 1 || used < oldest || newest < used || newest > oldest + 1) {
-            throw new IllegalArgumentException(
-                    "inconsistent signing key versions: oldest " + oldest + ", active " + used + ", newest " + newest);
+        if (oldest < 1 || active < oldest || newest < active || newest > oldest + 1) {
+            throw new IllegalArgumentException("inconsistent signing key versions: oldest " + oldest + ", active "
+                    + active + ", newest " + newest);
         }
     }
 
@@ -31,7 +31,7 @@ public record SigningKeyVersions(int oldest, int used, int newest, Instant since
     }
 
     public SigningKeyVersions withNextPublished(Instant now) {
-        return new SigningKeyVersions(oldest, used, newest + 1, now);
+        return new SigningKeyVersions(oldest, active, newest + 1, now);
     }
 
     public SigningKeyVersions withNextActive(Instant now) {
@@ -39,6 +39,6 @@ public record SigningKeyVersions(int oldest, int used, int newest, Instant since
     }
 
     public SigningKeyVersions withOldRetired(Instant now) {
-        return new SigningKeyVersions(used, used, newest, now);
+        return new SigningKeyVersions(active, active, newest, now);
     }
 }

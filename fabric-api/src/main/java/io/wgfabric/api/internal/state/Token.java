@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param address the fixed address of the node that joins; null to allocate one
  * @param revoked when the token was revoked, or null
  * @param nodes the current members that joined with this token
- * @param approval true if joining nodes need an operator's approval, otherwise null
+ * @param needsApproval whether joining nodes need an operator's approval
  * @param grace how long its ephemeral nodes can be offline; null for {@code ClusterLimits.DEFAULT_EPHEMERAL_GRACE}
  * @param name the name that the joining node gets, whatever name it asks for; null to let the node choose
  */
@@ -42,7 +42,7 @@ public record Token(
         boolean ephemeral,
         @Nullable Instant revoked,
         SortedSet<NodeId> nodes,
-        @Nullable Boolean approval,
+        boolean needsApproval,
         @Nullable Duration grace,
         @Nullable NodeName name) {
 
@@ -53,10 +53,6 @@ public record Token(
         EXPIRED,
         USED_UP,
         REVOKED
-    }
-
-    public boolean needsApproval() {
-        return Boolean.TRUE.equals(approval);
     }
 
     public State stateAt(Instant now) {
@@ -74,20 +70,59 @@ public record Token(
 
     public Token withUse(SortedSet<NodeId> newNodes) {
         return new Token(
-                id, role, created, notBefore, expires, uses, used + 1, tags, address, ephemeral, revoked, newNodes,
-                approval, grace, name);
+                id,
+                role,
+                created,
+                notBefore,
+                expires,
+                uses,
+                used + 1,
+                tags,
+                address,
+                ephemeral,
+                revoked,
+                newNodes,
+                needsApproval,
+                grace,
+                name);
     }
 
     public Token withNodes(SortedSet<NodeId> newNodes) {
         return new Token(
-                id, role, created, notBefore, expires, uses, used, tags, address, ephemeral, revoked, newNodes,
-                approval, grace, name);
+                id,
+                role,
+                created,
+                notBefore,
+                expires,
+                uses,
+                used,
+                tags,
+                address,
+                ephemeral,
+                revoked,
+                newNodes,
+                needsApproval,
+                grace,
+                name);
     }
 
     public Token withRevoked(Instant revokedAt) {
         return new Token(
-                id, role, created, notBefore, expires, uses, used, tags, address, ephemeral, revokedAt, nodes, approval,
-                grace, name);
+                id,
+                role,
+                created,
+                notBefore,
+                expires,
+                uses,
+                used,
+                tags,
+                address,
+                ephemeral,
+                revokedAt,
+                nodes,
+                needsApproval,
+                grace,
+                name);
     }
 
     /**
@@ -112,7 +147,7 @@ public record Token(
                 ephemeral,
                 revoked == null ? null : now,
                 nodes,
-                approval,
+                needsApproval,
                 grace,
                 name);
     }

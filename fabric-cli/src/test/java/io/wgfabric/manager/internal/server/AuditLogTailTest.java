@@ -11,8 +11,8 @@ import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.security.AccessLevel;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.cli.RootCommand;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
@@ -84,7 +84,7 @@ class AuditLogTailTest extends ClusterTestBase {
         List<String> managers = servers.stream().map(ClusterTestBase::api).toList();
         Path file = root.resolve(name);
         OperatorCredentialFile content =
-                new OperatorCredentialFile(adminFile.cluster(), managers, adminFile.authority(), credential);
+                new OperatorCredentialFile(adminFile.cluster(), managers, adminFile.caCertificate(), credential);
         AtomicFiles.write(file, Json.mapper().writeValueAsBytes(content));
         return file.toString();
     }
@@ -130,7 +130,7 @@ class AuditLogTailTest extends ClusterTestBase {
         ManagerServer first = cluster.init("m1");
         ManagerServer second = cluster.joinManager("m2", first);
         OperatorCredential credential = OperatorCredential.generate();
-        Operator viewer = new Operator(credential.id(), "second", AccessLevel.VIEWER, credential.hash());
+        Operator viewer = new Operator(credential.id(), "second", OperatorRole.VIEWER, credential.hash());
         submit(first, new Command.CreateOperator(viewer));
         List<RunningCommand> followers = new ArrayList<>();
         try {

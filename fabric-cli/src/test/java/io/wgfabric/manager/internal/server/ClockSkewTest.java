@@ -151,7 +151,7 @@ class ClockSkewTest extends ClusterTestBase {
         await().atMost(TIMEOUT)
                 .ignoreExceptions()
                 .until(() -> notBefore(nodeDirectory).isAfter(Instant.now()));
-        submit(first, "meanwhile", new InternalCommand.RecordRefusal("test", CommandRejection.Reason.INVALID, 1))
+        submit(first, "meanwhile", new InternalCommand.RecordRejection("test", CommandRejection.Reason.INVALID, 1))
                 .orThrow();
         assertUnaffected(view(first), peer, quarantineEnd);
 
@@ -206,16 +206,16 @@ class ClockSkewTest extends ClusterTestBase {
         ManagerServer manager = cluster.init("m1", environment(clock));
         TestCluster.issueToken(manager, NodeRole.PEER, 1);
         clock.offset = Duration.ofDays(2);
-        submit(manager, "ahead", new InternalCommand.RecordRefusal("test", CommandRejection.Reason.INVALID, 1))
+        submit(manager, "ahead", new InternalCommand.RecordRejection("test", CommandRejection.Reason.INVALID, 1))
                 .orThrow();
         clock.offset = Duration.ZERO;
         assertEquals("expired", runCli("token", "list").at("/0/state").asString());
-        assertTrue(runCli("status").at("/time/trouble").asString().endsWith("fabric time set"));
+        assertTrue(runCli("status").at("/time/warning").asString().endsWith("fabric time set"));
 
         runCli("time", "set");
 
         assertEquals("valid", runCli("token", "list").at("/0/state").asString());
-        assertTrue(runCli("status").at("/time/trouble").isMissingNode());
+        assertTrue(runCli("status").at("/time/warning").isMissingNode());
         assertTrue(
                 view(manager).audit().stream().anyMatch(entry -> entry.action().equals("set-time")));
     }

@@ -84,7 +84,7 @@ class FeatureLevelUpgradeTest extends ClusterTestBase {
         }
         ManagerServer manager = servers.get(0);
         assertTrue(view(manager).audit().stream()
-                .anyMatch(entry -> entry.action().equals("raise-level")
+                .anyMatch(entry -> entry.action().equals("raise-feature-level")
                         && entry.outcome().equals("accepted")
                         && entry.actor().kind() == Actor.Kind.SYSTEM));
 
@@ -147,7 +147,7 @@ class FeatureLevelUpgradeTest extends ClusterTestBase {
                 raft, owner.cluster().text(), owner.node().text(), () -> RaftLogMetricsListener.NONE, failure -> {});
         log.prepareForWriting();
         try {
-            Command command = new InternalCommand.RaiseLevel(3);
+            Command command = new InternalCommand.RaiseFeatureLevel(3);
             byte[] known = StateCodec.encode(new CommandEnvelope(
                     Instant.EPOCH,
                     Instant.EPOCH,
@@ -156,7 +156,7 @@ class FeatureLevelUpgradeTest extends ClusterTestBase {
                     new RequestId("newer"),
                     command));
             byte[] unknown = new String(known, StandardCharsets.UTF_8)
-                    .replace("raise-level/1", "fold-space/3")
+                    .replace("raise-feature-level/1", "fold-space/3")
                     .getBytes(StandardCharsets.UTF_8);
             byte[] proposal = new Proposal(Proposal.Kind.COMMAND, log.currentTerm(), 0, 0, unknown).encode();
             var entries = LogEntries.create(new LogEntry(log.currentTerm(), proposal));

@@ -76,8 +76,8 @@ class LockedManagerDiskTest extends ClusterTestBase {
     void startEncryptsFilesThatAreStillPlaintext() throws Exception {
         cluster.init("m1").close();
         Path data = cluster.dataDirectory("m1");
-        Path gatewayKeys = Files.writeString(data.resolve("node/gateway.json"), "gateway key");
-        Path leftover = Files.writeString(data.resolve("node/preshared.json.new"), "pre-shared key");
+        Path gatewayKeys = Files.writeString(data.resolve("node/gateway-keys.json"), "gateway key");
+        Path leftover = Files.writeString(data.resolve("node/preshared-keys.json.new"), "pre-shared key");
         SealingKeyFile.open(data.resolve("sealing.key"), PassphraseProvider.NONE)
                 .changePassphrase(PASSPHRASE.getBytes(StandardCharsets.UTF_8));
 

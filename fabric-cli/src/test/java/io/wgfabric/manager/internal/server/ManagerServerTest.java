@@ -271,12 +271,12 @@ class ManagerServerTest extends ClusterTestBase {
     @Test
     void preservesPendingJoin() throws Exception {
         Path node = Files.createDirectories(cluster.dataDirectory("m1").resolve("node"));
-        Files.writeString(node.resolve("joining.json"), "{}");
+        Files.writeString(node.resolve("pending-join.json"), "{}");
 
         try (DataDirectory directory = DataDirectory.create(cluster.dataDirectory("m1"))) {
             assertFalse(directory.identityStore().hasJoined());
         }
-        assertTrue(Files.exists(node.resolve("joining.json")));
+        assertTrue(Files.exists(node.resolve("pending-join.json")));
     }
 
     @Test

@@ -87,7 +87,7 @@ class NodeLifecycleTest extends ClusterTestBase {
         assertEquals("removed", row.path("status").asString());
         assertEquals("disk failure", row.path("cause").asString());
         JsonNode tokenRow = json("token", "show", token.path("id").asString());
-        assertEquals("web-1", tokenRow.at("/lineage/0/name").asString());
+        assertEquals("web-1", tokenRow.at("/joinedNodes/0/name").asString());
     }
 
     /** Tests that removing a node revokes its join token by default. A stolen machine must not be able to rejoin. */

@@ -58,7 +58,7 @@ class SealingKeyTest extends ClusterTestBase {
         await().until(() -> view(server).nodes().stream()
                         .filter(node -> {
                             ManagerEndpoints services = node.services();
-                            return services != null && services.key() != null;
+                            return services != null && services.encryptionKey() != null;
                         })
                         .count()
                 == managers);

@@ -209,14 +209,13 @@ class SecretLeakTest {
                     "the scanner should find the secret, including in PKCS #8 form");
             assertEquals(Set.of(name), scanner.scan(Base64.getEncoder().encodeToString(secret)));
         });
-        assertTrue(scanner.names()
-                .containsAll(List.of("authority-key-1", "token-key-1", "config-key-1", "preshared-key-1")));
+        assertTrue(scanner.names().containsAll(List.of("ca-key-1", "token-key-1", "netmap-key-1", "preshared-key-1")));
     }
 
     /** Enables pre-shared keys. Then fetches one key, authenticated as the peer. */
     private void enablePresharedKeys(ManagerServer server) throws Exception {
         String admin = adminCredential();
-        send(server, "PUT", "/v1/mesh/preshared-keys", admin, "{\"on\":true}");
+        send(server, "PUT", "/v1/mesh/preshared-keys", admin, "{\"enabled\":true}");
         LocalNodeStore peer = new LocalNodeStore(cluster.dataDirectory(marker));
         PublicKey managerKey = server.self().keys().main();
         var pair = new PresharedKeyRequest.PeerPair(
@@ -257,7 +256,7 @@ class SecretLeakTest {
         assertEquals(Set.of("session"), scanner.scan("x" + secret + "y"));
         String[] cookieHeaders = {"Cookie", cookie.group(1) + secret};
         String[] sameOriginHeaders = {
-            cookieHeaders[0], cookieHeaders[1], "Fabric-Page", "1", "Sec-Fetch-Site", "same-origin"
+            cookieHeaders[0], cookieHeaders[1], "Fabric-CSRF", "1", "Sec-Fetch-Site", "same-origin"
         };
         outputs.put("new session", signInResponse);
         outputs.put("used session", send(server, "GET", "/v1/session", cookieHeaders, null));

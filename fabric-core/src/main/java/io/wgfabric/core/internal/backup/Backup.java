@@ -37,25 +37,25 @@ public final class Backup {
     /**
      * The plaintext header of a backup. It can be trusted only after the backup has been decrypted.
      *
-     * @param taken the creation time, by the clock of the manager that made the backup
+     * @param created the creation time, by the clock of the manager that made the backup
      * @param digest the SHA-256 of the state
-     * @param level the feature level required to restore the backup
-     * @param sealedUnder the {@link SecretCipher#fingerprint} of the sealing key
+     * @param featureLevel the feature level required to restore the backup
+     * @param sealingKeyFingerprint the {@link SecretCipher#fingerprint} of the sealing key
      */
     public record Header(
             ClusterId cluster,
             long epoch,
             Revision revision,
-            Instant taken,
+            Instant created,
             Bytes digest,
-            int level,
-            String sealedUnder) {
+            int featureLevel,
+            String sealingKeyFingerprint) {
         public Header {
             Objects.requireNonNull(cluster);
             Objects.requireNonNull(revision);
-            Objects.requireNonNull(taken);
+            Objects.requireNonNull(created);
             Objects.requireNonNull(digest);
-            Objects.requireNonNull(sealedUnder);
+            Objects.requireNonNull(sealingKeyFingerprint);
         }
     }
 
@@ -82,7 +82,7 @@ public final class Backup {
                 state.revision(),
                 now,
                 Bytes.sha256(snapshot),
-                cluster.level(),
+                cluster.featureLevel(),
                 sealer.fingerprint());
         byte[] headerBytes = Json.mapper().writeValueAsBytes(header);
         byte[] sealed = sealer.derive(PURPOSE)
@@ -143,13 +143,14 @@ public final class Backup {
      * Decrypts and verifies the backup. Throws {@link BackupException} if it is corrupt, too new or for another key.
      */
     public FabricState open(SecretCipher sealer) {
-        if (!sealer.fingerprint().equals(header.sealedUnder())) {
-            throw new BackupException("wrong sealing key: the backup requires key " + header.sealedUnder()
+        if (!sealer.fingerprint().equals(header.sealingKeyFingerprint())) {
+            throw new BackupException("wrong sealing key: the backup requires key " + header.sealingKeyFingerprint()
                     + " of cluster " + header.cluster() + ", but got " + sealer.fingerprint());
         }
-        FeatureLevels.findIncompatibility(header.level(), FeatureLevels.LATEST).ifPresent(reason -> {
-            throw new BackupException("cannot restore the backup, because " + reason);
-        });
+        FeatureLevels.findIncompatibility(header.featureLevel(), FeatureLevels.LATEST)
+                .ifPresent(reason -> {
+                    throw new BackupException("cannot restore the backup, because " + reason);
+                });
         byte[] snapshot;
         try {
             snapshot = sealer.derive(PURPOSE).unseal(headerText, sealed);
@@ -175,12 +176,12 @@ public final class Backup {
         boolean matchesHeader = cluster != null
                 && cluster.id().equals(header.cluster())
                 && cluster.epoch() == header.epoch()
-                && cluster.level() == header.level()
+                && cluster.featureLevel() == header.featureLevel()
                 && state.revision().equals(header.revision());
         if (!matchesHeader) {
             throw new BackupException("backup is corrupt: its cluster state does not match its header");
         }
-        if (!state.audit().isIntact() || !state.routineAudit().isIntact()) {
+        if (!state.audit().isIntact() || !state.nodeAudit().isIntact()) {
             throw new BackupException("audit log in the backup has a broken hash chain");
         }
     }

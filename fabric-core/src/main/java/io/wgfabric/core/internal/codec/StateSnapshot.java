@@ -53,7 +53,7 @@ record StateSnapshot(
         List<RemovedManager> removedManagers,
         List<RemovedNode> removedNodes,
         AuditLogSnapshot audit,
-        AuditLogSnapshot routineAudit) {
+        AuditLogSnapshot nodeAudit) {
 
     record CompletedRequest(IdempotencyTable.RequestKey key, Bytes fingerprint, CommandOutcome outcome, Instant time) {}
 
@@ -109,7 +109,7 @@ record StateSnapshot(
                         .toList(),
                 state.removed().nodes().oldestFirst(),
                 AuditLogSnapshot.of(state.audit()),
-                AuditLogSnapshot.of(state.routineAudit()));
+                AuditLogSnapshot.of(state.nodeAudit()));
     }
 
     private static CompletedRequest toCompletedRequest(IdempotencyTable table, IdempotencyTable.RequestKey key) {
@@ -145,7 +145,7 @@ record StateSnapshot(
                 addressBook(leases),
                 requestTable(),
                 audit.toChain(),
-                routineAudit.toChain());
+                nodeAudit.toChain());
     }
 
     private AddressAllocator addressBook(TreePMap<Address, NodeId> leases) {

@@ -66,11 +66,11 @@ public sealed interface Command {
      * quarantine that has an expiry. Rejected for a pending node and for the last active manager.
      *
      * @param reason at most {@code ClusterLimits.MAX_REASON_LENGTH} characters
-     * @param period how long the quarantine lasts, from 1 second to {@code ClusterLimits.MAX_QUARANTINE_DURATION},
+     * @param duration how long the quarantine lasts, from 1 second to {@code ClusterLimits.MAX_QUARANTINE_DURATION},
      *     counted from {@link FabricStateView#time}; null for no expiry
      */
     record QuarantineNode(
-            NodeId node, String reason, @Nullable Duration period) implements Command {
+            NodeId node, String reason, @Nullable Duration duration) implements Command {
         public QuarantineNode {
             Objects.requireNonNull(node);
             Objects.requireNonNull(reason);
@@ -186,9 +186,9 @@ public sealed interface Command {
      * Replaces the mesh settings. Rejected if the hub topology is requested and no active node is a hub, or if the full
      * mesh is requested while tenants exist.
      */
-    record SetMeshPolicy(MeshSettings policy) implements Command {
-        public SetMeshPolicy {
-            Objects.requireNonNull(policy);
+    record SetMeshSettings(MeshSettings settings) implements Command {
+        public SetMeshSettings {
+            Objects.requireNonNull(settings);
         }
     }
 
@@ -210,16 +210,16 @@ public sealed interface Command {
      *     then becomes a standby for any route that another node actively serves
      */
     record ApproveRoutes(
-            NodeId node, List<Prefix> networks, @Nullable Boolean sameSite) implements Command {
+            NodeId node, List<Prefix> routes, @Nullable Boolean sameSite) implements Command {
         public ApproveRoutes {
             Objects.requireNonNull(node);
-            networks = List.copyOf(networks);
+            routes = List.copyOf(routes);
             sameSite = Boolean.TRUE.equals(sameSite) ? sameSite : null;
         }
 
         /** Creates a command that approves a node's subnet routes. They must not overlap another node's routes. */
-        public ApproveRoutes(NodeId node, List<Prefix> networks) {
-            this(node, networks, null);
+        public ApproveRoutes(NodeId node, List<Prefix> routes) {
+            this(node, routes, null);
         }
     }
 
@@ -304,8 +304,8 @@ public sealed interface Command {
     }
 
     /** Sets the upstream DNS servers of a private domain. An empty server list removes the domain. */
-    record SetUpstream(DnsUpstream upstream) implements Command {
-        public SetUpstream {
+    record SetDnsUpstream(DnsUpstream upstream) implements Command {
+        public SetDnsUpstream {
             Objects.requireNonNull(upstream);
         }
     }

@@ -32,14 +32,14 @@ public sealed interface Event {
     record NodeChanged(NodeId node) implements Event {}
 
     /** A node left or was removed; {@link FabricStateView#removedNode} returns the details. */
-    record NodeLeft(NodeId node) implements Event {}
+    record NodeRemoved(NodeId node) implements Event {}
 
     /** A node joined with a token. Appears only in an {@link EventBatch}, before the node's {@link NodeJoined}. */
     record TokenUsed(TokenId token, NodeId node) implements Event {}
 
-    record RefusalRecorded() implements Event {}
+    record RejectionRecorded() implements Event {}
 
-    record LevelRaised(int level) implements Event {}
+    record FeatureLevelRaised(int featureLevel) implements Event {}
 
     record ClusterRecovered(long epoch) implements Event {}
 
@@ -63,7 +63,7 @@ public sealed interface Event {
     /** A version (generation) of a signing key was published, activated or retired. */
     record SigningKeyChanged(SigningKeyType key, SigningKeyVersions keys) implements Event {}
 
-    record MeshPolicySet(MeshSettings policy) implements Event {}
+    record MeshSettingsSet(MeshSettings settings) implements Event {}
 
     /** The access policy was replaced by the version with the given number. */
     record PolicySet(int number) implements Event {}
@@ -78,8 +78,8 @@ public sealed interface Event {
     /**
      * The time stored in the cluster state was corrected to match the managers' clocks.
      *
-     * @param letIn the nodes whose quarantine expired early because of the wrong time, and which may need to be
+     * @param releasedEarly the nodes whose quarantine expired early because of the wrong time, and which may need to be
      *     quarantined again
      */
-    record TimeSet(Instant before, Instant now, List<NodeId> letIn) implements Event {}
+    record TimeSet(Instant before, Instant now, List<NodeId> releasedEarly) implements Event {}
 }

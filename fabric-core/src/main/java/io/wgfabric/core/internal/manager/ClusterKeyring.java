@@ -45,9 +45,9 @@ import java.util.function.Supplier;
  * Thread-safe.
  */
 public final class ClusterKeyring {
-    private static final String CA_KEY = SigningKeyNames.keyName(SigningKeyType.AUTHORITY, 1);
+    private static final String CA_KEY = SigningKeyNames.keyName(SigningKeyType.CA, 1);
     private static final String TOKEN_KEY = SigningKeyNames.keyName(SigningKeyType.TOKEN, 1);
-    private static final String NETMAP_KEY = SigningKeyNames.keyName(SigningKeyType.CONFIG, 1);
+    private static final String NETMAP_KEY = SigningKeyNames.keyName(SigningKeyType.NETMAP, 1);
     private static final Logger LOGGER = System.getLogger(ClusterKeyring.class.getName());
 
     private record DecryptedSigningKeys(
@@ -134,23 +134,22 @@ public final class ClusterKeyring {
 
     private static TrustState loadTrust(FabricStateView view) {
         return new TrustState(
-                view.signingKeyGenerations(SigningKeyType.AUTHORITY), TrustBundle.of(Netmap.caCertificates(view)));
+                view.signingKeyGenerations(SigningKeyType.CA), TrustBundle.of(Netmap.caCertificates(view)));
     }
 
     private static DecryptedSigningKeys unsealKeys(
             ClusterId cluster, TrustState trust, Duration nodeCertLifetime, FabricStateView view, SecretCipher sealer) {
         SigningKeyVersions tokenKeys = view.signingKeyGenerations(SigningKeyType.TOKEN);
-        SigningKeyVersions netmapKeys = view.signingKeyGenerations(SigningKeyType.CONFIG);
+        SigningKeyVersions netmapKeys = view.signingKeyGenerations(SigningKeyType.NETMAP);
         List<PublicKey> verifyingKeys = new ArrayList<>();
         for (int generation = tokenKeys.newest(); generation >= tokenKeys.oldest(); generation--) {
             String name = SigningKeyNames.keyName(SigningKeyType.TOKEN, generation);
             verifyingKeys.add(
                     KeyPairs.decodePublic("Ed25519", publicKey(view, name).toArray()));
         }
-        String tokenKey = SigningKeyNames.keyName(SigningKeyType.TOKEN, tokenKeys.used());
-        String netmapKey = SigningKeyNames.keyName(SigningKeyType.CONFIG, netmapKeys.used());
-        String caKey =
-                SigningKeyNames.keyName(SigningKeyType.AUTHORITY, trust.caKeys().used());
+        String tokenKey = SigningKeyNames.keyName(SigningKeyType.TOKEN, tokenKeys.active());
+        String netmapKey = SigningKeyNames.keyName(SigningKeyType.NETMAP, netmapKeys.active());
+        String caKey = SigningKeyNames.keyName(SigningKeyType.CA, trust.caKeys().active());
         return new DecryptedSigningKeys(
                 tokenKeys,
                 netmapKeys,
@@ -190,8 +189,8 @@ public final class ClusterKeyring {
 
     private static boolean isCurrent(FabricStateView view, DecryptedSigningKeys unsealed) {
         return unsealed.tokenKeys().equals(view.signingKeyGenerations(SigningKeyType.TOKEN))
-                && unsealed.netmapKeys().equals(view.signingKeyGenerations(SigningKeyType.CONFIG))
-                && unsealed.caKeys().equals(view.signingKeyGenerations(SigningKeyType.AUTHORITY));
+                && unsealed.netmapKeys().equals(view.signingKeyGenerations(SigningKeyType.NETMAP))
+                && unsealed.caKeys().equals(view.signingKeyGenerations(SigningKeyType.CA));
     }
 
     private static Bytes publicKey(FabricStateView view, String name) {
@@ -222,7 +221,7 @@ public final class ClusterKeyring {
     public TrustBundle trustBundle() {
         FabricStateView view = views.get();
         TrustState current = trust;
-        if (!current.caKeys().equals(view.signingKeyGenerations(SigningKeyType.AUTHORITY))) {
+        if (!current.caKeys().equals(view.signingKeyGenerations(SigningKeyType.CA))) {
             current = loadTrust(view);
             trust = current;
         }

@@ -4,7 +4,7 @@ import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.node.ManagerEndpoints;
-import io.wgfabric.core.internal.state.InternalCommand.RaiseLevel;
+import io.wgfabric.core.internal.state.InternalCommand.RaiseFeatureLevel;
 import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
@@ -20,7 +20,7 @@ final class FeatureLevelUpgradeController {
     }
 
     void reconcile(FabricStateView view) {
-        int level = view.cluster().map(Cluster::level).orElse(Integer.MAX_VALUE);
+        int level = view.cluster().map(Cluster::featureLevel).orElse(Integer.MAX_VALUE);
         OptionalInt supported = view.managers().stream()
                 .map(Node::services)
                 .filter(Objects::nonNull)
@@ -30,7 +30,7 @@ final class FeatureLevelUpgradeController {
                 && supported.getAsInt() > level
                 && pending.toCompletableFuture().isDone()) {
             int target = supported.getAsInt();
-            pending = submitter.submit("level:" + target + ":" + view.revision(), new RaiseLevel(target));
+            pending = submitter.submit("level:" + target + ":" + view.revision(), new RaiseFeatureLevel(target));
         }
     }
 }

@@ -95,8 +95,8 @@ public final class IdentityProviderStore {
      */
     public SecretCipher sessionCipher() {
         FabricStateView view = fabric.view();
-        int generation = view.signingKeyGenerations(SigningKeyType.AUTHORITY).used();
-        Bytes salt = view.sealedSecret(SigningKeyNames.keyName(SigningKeyType.AUTHORITY, generation))
+        int generation = view.signingKeyGenerations(SigningKeyType.CA).active();
+        Bytes salt = view.sealedSecret(SigningKeyNames.keyName(SigningKeyType.CA, generation))
                 .orElseThrow();
         SessionKey key = sessionKey;
         if (key == null || !key.salt().equals(salt)) {

@@ -142,7 +142,7 @@ final class NodeKeyRotationController {
      */
     private List<NodeId> unconverged(FabricStateView view, Node rotating, KeyRotation rotation) {
         // Compare epochs too: a node still on a previous epoch has converged on obsolete state.
-        StateVersion target = new StateVersion(view.stateVersion().epoch(), rotation.since());
+        StateVersion target = new StateVersion(view.stateVersion().epoch(), rotation.phaseRevision());
         return view.nodes().stream()
                 .filter(Node::isActive)
                 .filter(node -> !node.isDevice() && HubAndSpokeNetmapFactory.affects(view, rotating, node))
@@ -166,8 +166,8 @@ final class NodeKeyRotationController {
     }
 
     private void submit(Node node, KeyRotation rotation, boolean abort, List<NodeId> unconverged) {
-        String request =
-                "rotation:" + node.id() + ":" + rotation.phase() + ":" + rotation.since() + (abort ? ":abort" : "");
+        String request = "rotation:" + node.id() + ":" + rotation.phase() + ":" + rotation.phaseRevision()
+                + (abort ? ":abort" : "");
         var unused = submitter
                 .submit(request, new AdvanceRotation(node.id(), rotation.phase(), abort))
                 .thenAccept(outcome -> {

@@ -52,7 +52,7 @@ public final class PresharedKeyIssuer {
 
     private static PresharedKeyState resultOf(CommandOutcome.Accepted outcome, boolean enabled) {
         for (Event event : outcome.events()) {
-            if (event instanceof Event.PresharedKeysSet set && set.keys().on() == enabled) {
+            if (event instanceof Event.PresharedKeysSet set && set.keys().enabled() == enabled) {
                 return set.keys();
             }
         }
@@ -94,11 +94,11 @@ public final class PresharedKeyIssuer {
         List<IssuedKey> issued = new ArrayList<>();
         for (PeerPair pair : request.pairs()) {
             byte[] secret = secrets.get(pair.generation());
-            boolean active = view.node(pair.node()).filter(Node::isActive).isPresent();
-            if (secret != null && active && !pair.node().equals(self)) {
-                PeerKey own = new PeerKey(self, pair.own());
+            boolean active = view.node(pair.peer()).filter(Node::isActive).isPresent();
+            if (secret != null && active && !pair.peer().equals(self)) {
+                PeerKey own = new PeerKey(self, pair.ownKey());
                 byte[] key =
-                        PresharedKeyDerivation.derive(secret, cluster, own, new PeerKey(pair.node(), pair.other()));
+                        PresharedKeyDerivation.derive(secret, cluster, own, new PeerKey(pair.peer(), pair.peerKey()));
                 issued.add(new IssuedKey(pair, Bytes.of(key)));
                 Arrays.fill(key, (byte) 0);
             }

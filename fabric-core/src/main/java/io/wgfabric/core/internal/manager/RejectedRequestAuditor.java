@@ -6,7 +6,7 @@ import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.command.Fabric;
-import io.wgfabric.core.internal.state.InternalCommand.RecordRefusal;
+import io.wgfabric.core.internal.state.InternalCommand.RecordRejection;
 import io.wgfabric.protocol.internal.ratelimit.ClientIpNormalizer;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -111,8 +111,8 @@ public final class RejectedRequestAuditor {
             int count = entry.getValue();
             fabric.submit(
                             new Actor(Actor.Kind.SYSTEM, manager, key.source()),
-                            new RequestId("refusals:" + UUID.randomUUID()),
-                            new RecordRefusal(key.subject(), key.reason(), count))
+                            new RequestId("rejections:" + UUID.randomUUID()),
+                            new RecordRejection(key.subject(), key.reason(), count))
                     .whenComplete((outcome, failure) -> {
                         if (failure != null) {
                             requeue(key, count);

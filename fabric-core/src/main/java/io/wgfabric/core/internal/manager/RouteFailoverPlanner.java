@@ -63,7 +63,7 @@ public final class RouteFailoverPlanner {
      */
     public static boolean mayNeedMonitoring(Node node) {
         return node.isGateway()
-                || !node.routing().offered().isEmpty()
+                || !node.routing().advertised().isEmpty()
                 || !node.routing().approved().isEmpty();
     }
 
@@ -106,7 +106,7 @@ public final class RouteFailoverPlanner {
                 .flatMap(List::stream)
                 .distinct()
                 .forEach(subnet -> betterRouter(subnet)
-                        .ifPresent(router -> commands.add(new InternalCommand.UseRouter(router.id(), subnet))));
+                        .ifPresent(router -> commands.add(new InternalCommand.ActivateRouter(router.id(), subnet))));
         List<NodeId> live = liveGateways();
         for (NodeId gateway : live) {
             List<NodeId> moved = view.nodes().stream()
@@ -219,13 +219,13 @@ public final class RouteFailoverPlanner {
         // Without a link report, as after an agent restart, only the active router is assumed to work.
         boolean linkUp = router.isDevice()
                 || forwardingReport(router)
-                        .map(report -> !report.unreachable().contains(subnet))
+                        .map(report -> !report.unreachableSubnets().contains(subnet))
                         .orElseGet(() -> router.routing().activeRoutes().contains(subnet));
         return linkUp ? RouterHealth.HEALTHY : RouterHealth.LINK_DOWN;
     }
 
     private Optional<Heartbeat.ForwardingReport> forwardingReport(Node node) {
-        return presence.last(node.id()).map(last -> last.heartbeat().carrying());
+        return presence.last(node.id()).map(last -> last.heartbeat().forwarding());
     }
 
     private boolean isSilent(Node node) {

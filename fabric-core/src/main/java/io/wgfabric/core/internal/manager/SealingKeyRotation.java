@@ -73,7 +73,7 @@ public final class SealingKeyRotation {
             });
             TreeMap<NodeId, Bytes> wrapped = new TreeMap<>();
             for (Node node : view.nodes()) {
-                Bytes key = node.services() == null ? null : node.services().key();
+                Bytes key = node.services() == null ? null : node.services().encryptionKey();
                 // If a manager has not published a key, the state machine rejects the command and names that manager.
                 if (key != null && node.isActive()) {
                     wrapped.put(

@@ -5,7 +5,7 @@ import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.SigningKeyVersions;
 import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.core.internal.command.Command.RetireSigningKey;
-import io.wgfabric.core.internal.state.InternalCommand.UseSigningKey;
+import io.wgfabric.core.internal.state.InternalCommand.ActivateSigningKey;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.crypto.CertificateRenewalPolicy;
 import java.time.Duration;
@@ -50,9 +50,9 @@ final class SigningKeyController {
             return;
         }
         String requestId = "signing-key:" + key.text() + ":" + keys.oldest() + ":" + view.revision();
-        if (keys.used() < keys.newest()) {
+        if (keys.active() < keys.newest()) {
             if (!clock.instant().isBefore(keys.since().plus(KEY_ACTIVATION_DELAY))) {
-                pending = submitter.submit(requestId, new UseSigningKey(key, keys.newest()));
+                pending = submitter.submit(requestId, new ActivateSigningKey(key, keys.newest()));
             }
         } else if (canRetire(view, key, keys)) {
             pending = submitter.submit(requestId, new RetireSigningKey(key, keys.oldest()));
@@ -62,9 +62,9 @@ final class SigningKeyController {
     /** Returns whether the previous signing key can be retired. Nothing that is still valid may depend on that key. */
     private boolean canRetire(FabricStateView view, SigningKeyType key, SigningKeyVersions keys) {
         return switch (key) {
-            case CONFIG -> hasOverlapElapsed(keys, NETMAP_KEY_OVERLAP);
+            case NETMAP -> hasOverlapElapsed(keys, NETMAP_KEY_OVERLAP);
             case TOKEN -> hasNoUsableToken(view, keys.since());
-            case AUTHORITY -> hasOverlapElapsed(keys, CA_OVERLAP) && hasNoUsableToken(view, keys.since());
+            case CA -> hasOverlapElapsed(keys, CA_OVERLAP) && hasNoUsableToken(view, keys.since());
         };
     }
 

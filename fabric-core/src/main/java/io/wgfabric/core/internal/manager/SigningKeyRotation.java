@@ -64,7 +64,7 @@ public final class SigningKeyRotation {
         for (Event event : outcome.events()) {
             if (event instanceof Event.SigningKeyChanged changed
                     && changed.key() == key
-                    && changed.keys().used() < changed.keys().newest()) {
+                    && changed.keys().active() < changed.keys().newest()) {
                 return changed.keys();
             }
         }
@@ -73,13 +73,13 @@ public final class SigningKeyRotation {
 
     private RotateSigningKey rotateCommand(FabricStateView view, SigningKeyType key) {
         int generation = view.signingKeyGenerations(key).newest() + 1;
-        KeyPair keyPair = key == SigningKeyType.AUTHORITY ? KeyPairs.generateP256() : KeyPairs.generateEd25519();
+        KeyPair keyPair = key == SigningKeyType.CA ? KeyPairs.generateP256() : KeyPairs.generateEd25519();
         byte[] secret = keyPair.getPrivate().getEncoded();
         byte[] sealingKeyBytes = sealingKey.apply(view).toArray();
         try {
             int sealingGeneration = view.sealingKeyState().generation();
             Bytes sealed = new SecretCipher(sealingKeyBytes).seal(SigningKeyNames.keyName(key, generation), secret);
-            if (key == SigningKeyType.AUTHORITY) {
+            if (key == SigningKeyType.CA) {
                 return rotateCaCommand(view, generation, sealingGeneration, sealed, keyPair);
             }
             Bytes publicPart = key == SigningKeyType.TOKEN
@@ -100,11 +100,11 @@ public final class SigningKeyRotation {
             FabricStateView view, int generation, int sealingGeneration, Bytes sealed, KeyPair keyPair) {
         Instant now = clock.instant();
         CertificateAuthority next = CertificateAuthority.create(keyring.cluster(), keyPair, now);
-        int signerGeneration = view.signingKeyGenerations(SigningKeyType.CONFIG).used();
-        Bytes signer = view.publicKey(SigningKeyNames.keyName(SigningKeyType.CONFIG, signerGeneration))
+        int signerGeneration = view.signingKeyGenerations(SigningKeyType.NETMAP).active();
+        Bytes signer = view.publicKey(SigningKeyNames.keyName(SigningKeyType.NETMAP, signerGeneration))
                 .orElseThrow(() -> new CryptoException("netmap signing key not found in the cluster state"));
         return new RotateSigningKey(
-                SigningKeyType.AUTHORITY,
+                SigningKeyType.CA,
                 generation,
                 sealingGeneration,
                 sealed,

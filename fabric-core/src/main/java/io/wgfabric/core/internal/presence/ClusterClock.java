@@ -55,8 +55,8 @@ public final class ClusterClock implements InstantSource {
     private static final byte[] DATAGRAM_PREFIX = {'{', '"', 'c', 'l'};
     private static final Logger LOGGER = System.getLogger(ClusterClock.class.getName());
 
-    /** A manager's broadcast of its wall-clock time. {@code asks} requests an immediate reply from the others. */
-    public record ClockMessage(Instant clock, @Nullable Boolean asks) {}
+    /** A manager's broadcast of its wall-clock time. {@code requestsReply} requests an immediate reply from the others. */
+    public record ClockMessage(Instant clock, @Nullable Boolean requestsReply) {}
 
     private final InstantSource wallClock;
     private final InstantSource monotonicClock;
@@ -220,7 +220,7 @@ public final class ClusterClock implements InstantSource {
             ClockMessage message = JsonRecordCodec.readTolerant(datagram, ClockMessage.class);
             Duration measured = Duration.between(monotonicClock.instant(), message.clock());
             offsets.merge(sender, measured, ClusterClock::mergeOffset);
-            if (message.asks() != null) {
+            if (message.requestsReply() != null) {
                 broadcast.accept(JsonRecordCodec.write(new ClockMessage(wallClock.instant(), null)));
             }
         } catch (JacksonException | ArithmeticException e) {

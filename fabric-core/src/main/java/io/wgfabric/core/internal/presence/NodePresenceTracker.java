@@ -38,20 +38,20 @@ public final class NodePresenceTracker {
     }
 
     /** Tunnel status reports and their arrival time by this manager's clock. */
-    private record TimedTunnelReports(Instant at, List<TunnelStatus> pairs) {}
+    private record TimedTunnelReports(Instant at, List<TunnelStatus> tunnels) {}
 
     /**
      * The latest heartbeat from a node. Its times are on this manager's clock.
      *
      * @param since the start of the current run of heartbeats without an offline gap
-     * @param by the Raft member ID of the manager that received it; null for this manager
-     * @param from the source address seen by that manager; null for a manager's own heartbeat
+     * @param receivedBy the Raft member ID of the manager that received it; null for this manager
+     * @param remoteAddress the source address seen by that manager; null for a manager's own heartbeat
      */
     public record LastHeartbeat(
             Instant at,
             Instant since,
-            @Nullable String by,
-            @Nullable String from,
+            @Nullable String receivedBy,
+            @Nullable String remoteAddress,
             Heartbeat heartbeat) {
 
         /**
@@ -63,7 +63,7 @@ public final class NodePresenceTracker {
             LastHeartbeat earlier = a.at.isBefore(b.at) ? a : b;
             boolean contiguous = !later.since.isAfter(earlier.at.plus(Timing.OFFLINE_AFTER));
             return contiguous && earlier.since.isBefore(later.since)
-                    ? new LastHeartbeat(later.at, earlier.since, later.by, later.from, later.heartbeat)
+                    ? new LastHeartbeat(later.at, earlier.since, later.receivedBy, later.remoteAddress, later.heartbeat)
                     : later;
         }
     }
@@ -121,9 +121,9 @@ public final class NodePresenceTracker {
 
     public void recordHeartbeat(NodeId node, @Nullable String from, Heartbeat heartbeat) {
         Instant now = clock.instant();
-        LastHeartbeat merged = merge(node, new LastHeartbeat(now, now, null, from, heartbeat.withoutPairs()));
+        LastHeartbeat merged = merge(node, new LastHeartbeat(now, now, null, from, heartbeat.withoutTunnels()));
         pendingGossip.put(node, merged);
-        List<TunnelStatus> reports = heartbeat.pairs();
+        List<TunnelStatus> reports = heartbeat.tunnels();
         if (reports != null && !reports.isEmpty()) {
             recordPairs(node, now, reports);
             pendingPairGossip.put(node, new TimedTunnelReports(now, reports));
@@ -147,8 +147,8 @@ public final class NodePresenceTracker {
         Instant at = clock.instant().minus(age);
         LastHeartbeat renewed = heartbeats.computeIfPresent(
                 node,
-                (id, last) ->
-                        LastHeartbeat.merged(last, new LastHeartbeat(at, at, null, last.from(), last.heartbeat())));
+                (id, last) -> LastHeartbeat.merged(
+                        last, new LastHeartbeat(at, at, null, last.remoteAddress(), last.heartbeat())));
         if (renewed != null) {
             pendingGossip.put(node, renewed);
         }
@@ -161,13 +161,13 @@ public final class NodePresenceTracker {
     /** Returns the reports on a node's tunnels that are not idle. Sorted by peer ID; handshake ages are as of now. */
     public List<TunnelStatus> pairs(NodeId node) {
         boolean idle =
-                last(node).filter(last -> last.heartbeat().hasOnlyIdlePairs()).isPresent();
+                last(node).filter(last -> last.heartbeat().hasOnlyIdleTunnels()).isPresent();
         return idle ? List.of() : pairs.reportsOf(node, clock.instant());
     }
 
     private LastHeartbeat merge(NodeId node, LastHeartbeat latest) {
         missingSince.remove(node);
-        Heartbeat.ForwardingReport carrying = latest.heartbeat().carrying();
+        Heartbeat.ForwardingReport carrying = latest.heartbeat().forwarding();
         if (carrying != null) {
             for (AgentlessDeviceStatus report : carrying.devices()) {
                 deviceSessions.merge(
@@ -224,7 +224,7 @@ public final class NodePresenceTracker {
 
     /** Returns whether an answer may have been lost by another manager, or by this one before it restarted. */
     private boolean mayMissAnswer(NodeId node, LastHeartbeat last) {
-        return last.heartbeat().hasOnlyIdlePairs()
+        return last.heartbeat().hasOnlyIdleTunnels()
                 && (last.at().isBefore(startedAt) || !confirmations.isConfirmed(node, last.at()));
     }
 
@@ -280,11 +280,12 @@ public final class NodePresenceTracker {
     private static HeartbeatEntry toGossip(NodeId node, LastHeartbeat last, Instant now) {
         long ageMillis = Duration.between(last.at(), now).toMillis();
         long runMillis = Duration.between(last.since(), last.at()).toMillis();
-        return new HeartbeatEntry(node, ageMillis, runMillis, last.by(), last.from(), last.heartbeat());
+        return new HeartbeatEntry(
+                node, ageMillis, runMillis, last.receivedBy(), last.remoteAddress(), last.heartbeat());
     }
 
     private static TunnelReportEntry toGossip(NodeId node, TimedTunnelReports reports, Instant now) {
-        return new TunnelReportEntry(node, Duration.between(reports.at(), now).toMillis(), reports.pairs());
+        return new TunnelReportEntry(node, Duration.between(reports.at(), now).toMillis(), reports.tunnels());
     }
 
     /** Omits nodes whose last heartbeat predates this process. The previous one may have received a later one. */
@@ -295,7 +296,7 @@ public final class NodePresenceTracker {
         heartbeats.forEach((node, last) -> {
             if (last.at().isAfter(from)
                     && !last.at().isAfter(until)
-                    && last.heartbeat().hasOnlyIdlePairs()) {
+                    && last.heartbeat().hasOnlyIdleTunnels()) {
                 suspects.add(node);
             }
         });
@@ -312,7 +313,7 @@ public final class NodePresenceTracker {
         } else if (datagram instanceof PresenceGossip.TunnelReports batch) {
             for (TunnelReportEntry entry : batch.tunnels()) {
                 if (isKnown(entry.node())) {
-                    recordPairs(entry.node(), now.minusMillis(Math.max(0, entry.ageMillis())), entry.pairs());
+                    recordPairs(entry.node(), now.minusMillis(Math.max(0, entry.ageMillis())), entry.tunnels());
                 }
             }
         } else if (datagram instanceof PresenceGossip.Suspects batch) {
@@ -330,9 +331,10 @@ public final class NodePresenceTracker {
         receivedGossip = true;
         for (HeartbeatEntry entry : entries) {
             Instant at = now.minusMillis(Math.max(0, entry.ageMillis()));
-            Instant since = at.minusMillis(Math.max(0, entry.runMillis()));
-            String by = entry.by() == null ? sender : entry.by();
-            var unused = merge(entry.node(), new LastHeartbeat(at, since, by, entry.from(), entry.heartbeat()));
+            Instant since = at.minusMillis(Math.max(0, entry.onlineMillis()));
+            String by = entry.receivedBy() == null ? sender : entry.receivedBy();
+            var unused =
+                    merge(entry.node(), new LastHeartbeat(at, since, by, entry.remoteAddress(), entry.heartbeat()));
         }
     }
 }

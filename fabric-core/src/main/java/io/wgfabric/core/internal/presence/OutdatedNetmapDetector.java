@@ -97,7 +97,7 @@ public final class OutdatedNetmapDetector {
         StateVersion expected = history.expectedVersion(published.stateVersion(), now);
         ReportSource source = new ReportSource(node, direct);
         if (direct) {
-            count(node, heartbeat.refused(), now);
+            count(node, heartbeat.rejectedNetmaps(), now);
         }
         Bytes digest = heartbeat.digest();
         if (digest == null) {

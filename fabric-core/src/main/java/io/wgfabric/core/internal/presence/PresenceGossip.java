@@ -54,16 +54,16 @@ final class PresenceGossip {
      * A node's latest heartbeat.
      *
      * @param ageMillis the heartbeat's age when the datagram was sent
-     * @param runMillis how long heartbeats had been arriving without a gap
-     * @param by the manager that received it; null for the sender
-     * @param from the source address seen by that manager; null if there is none
+     * @param onlineMillis how long heartbeats had been arriving without a gap
+     * @param receivedBy the manager that received it; null for the sender
+     * @param remoteAddress the source address seen by that manager; null if there is none
      */
     record HeartbeatEntry(
             NodeId node,
             long ageMillis,
-            long runMillis,
-            @Nullable String by,
-            @Nullable String from,
+            long onlineMillis,
+            @Nullable String receivedBy,
+            @Nullable String remoteAddress,
             Heartbeat heartbeat) {
         HeartbeatEntry {
             Objects.requireNonNull(node);
@@ -72,14 +72,14 @@ final class PresenceGossip {
     }
 
     /** The status of one node's tunnels. */
-    record TunnelReportEntry(NodeId node, long ageMillis, List<TunnelStatus> pairs) {
+    record TunnelReportEntry(NodeId node, long ageMillis, List<TunnelStatus> tunnels) {
         TunnelReportEntry {
             Objects.requireNonNull(node);
-            if (pairs.size() > Heartbeat.MAX_PAIRS) {
-                throw new IllegalArgumentException("another manager sent more than " + Heartbeat.MAX_PAIRS
+            if (tunnels.size() > Heartbeat.MAX_TUNNELS) {
+                throw new IllegalArgumentException("another manager sent more than " + Heartbeat.MAX_TUNNELS
                         + " tunnel status reports for one node");
             }
-            pairs = List.copyOf(pairs);
+            tunnels = List.copyOf(tunnels);
         }
     }
 

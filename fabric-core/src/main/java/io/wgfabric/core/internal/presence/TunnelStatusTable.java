@@ -57,7 +57,7 @@ final class TunnelStatusTable {
          */
         long staleBefore() {
             long pairs = Arrays.stream(reportedAt).filter(at -> at != NONE).count();
-            long heartbeats = 1 + pairs / (Heartbeat.MAX_PAIRS - 1);
+            long heartbeats = 1 + pairs / (Heartbeat.MAX_TUNNELS - 1);
             return (long) lastReportAt - STALE_MARGIN_SECONDS - 2 * heartbeats * Timing.REPORT_INTERVAL.toSeconds();
         }
 
@@ -90,8 +90,8 @@ final class TunnelStatusTable {
         row.lastReportAt = Math.max(row.lastReportAt, now);
         for (TunnelStatus report : reports) {
             NodeId via = report.via();
-            boolean valid = isKnown.test(report.other()) && (via == null || isKnown.test(via));
-            int other = valid ? indexOf(report.other()) : NONE;
+            boolean valid = isKnown.test(report.peer()) && (via == null || isKnown.test(via));
+            int other = valid ? indexOf(report.peer()) : NONE;
             int relay = valid && via != null ? indexOf(via) : NONE;
             if (other == NONE || (via != null && relay == NONE)) {
                 continue;
@@ -109,7 +109,7 @@ final class TunnelStatusTable {
     }
 
     /**
-     * Stores the reports of a node that connects on demand. Tunnels that {@link Heartbeat#pairs} would have listed have
+     * Stores the reports of a node that connects on demand. Tunnels that {@link Heartbeat#tunnels} would have listed have
      * gone idle, and are removed.
      */
     synchronized void replace(NodeId node, Instant at, List<TunnelStatus> reports, Predicate<NodeId> isKnown) {
@@ -128,11 +128,11 @@ final class TunnelStatusTable {
     }
 
     private static boolean covers(List<TunnelStatus> reports, NodeId peer) {
-        if (reports.size() < Heartbeat.MAX_PAIRS) {
+        if (reports.size() < Heartbeat.MAX_TUNNELS) {
             return true;
         }
-        NodeId first = reports.get(0).other();
-        NodeId last = reports.get(reports.size() - 1).other();
+        NodeId first = reports.get(0).peer();
+        NodeId last = reports.get(reports.size() - 1).peer();
         boolean fromFirst = first.compareTo(peer) <= 0;
         boolean upToLast = peer.compareTo(last) <= 0;
         return first.compareTo(last) <= 0 ? fromFirst && upToLast : fromFirst || upToLast;
@@ -160,7 +160,7 @@ final class TunnelStatusTable {
                             ? new TunnelStatus(peer, null, via, row.transport[other])
                             : TunnelStatus.direct(peer, ageSeconds));
         }
-        reports.sort(Comparator.comparing(TunnelStatus::other));
+        reports.sort(Comparator.comparing(TunnelStatus::peer));
         return reports;
     }
 

@@ -310,7 +310,7 @@ public final class FabricStateReplica implements Fabric {
 
     private static boolean exceedsFeatureLevel(FabricState state, Command command) {
         Cluster cluster = state.cluster();
-        return cluster != null && cluster.level() < command.requiredFeatureLevel();
+        return cluster != null && cluster.featureLevel() < command.requiredFeatureLevel();
     }
 
     private CompletionStage<CommandOutcome> checkAndAppend(
@@ -551,7 +551,7 @@ public final class FabricStateReplica implements Fabric {
         private void install(FabricState newState) {
             Cluster cluster = newState.cluster();
             if (cluster != null) {
-                FeatureLevels.findIncompatibility(cluster.level(), supportedLevel)
+                FeatureLevels.findIncompatibility(cluster.featureLevel(), supportedLevel)
                         .ifPresent(reason -> {
                             throw new IllegalStateException(reason);
                         });

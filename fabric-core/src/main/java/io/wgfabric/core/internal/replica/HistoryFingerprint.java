@@ -31,7 +31,7 @@ record HistoryFingerprint(Revision revision, Bytes hash) {
         }
         return state.audit()
                 .hashAt(revision)
-                .flatMap(audit -> state.routineAudit()
+                .flatMap(audit -> state.nodeAudit()
                         .hashAt(revision)
                         .map(routine ->
                                 new HistoryFingerprint(revision, Bytes.sha256(audit.toArray(), routine.toArray()))));

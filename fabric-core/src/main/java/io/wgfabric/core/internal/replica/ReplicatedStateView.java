@@ -170,8 +170,8 @@ public record ReplicatedStateView(FabricState state) implements FabricStateView 
     }
 
     @Override
-    public List<AuditEntry> routineAudit() {
-        return List.copyOf(state.routineAudit().entries().values());
+    public List<AuditEntry> nodeAudit() {
+        return List.copyOf(state.nodeAudit().entries().values());
     }
 
     @Override

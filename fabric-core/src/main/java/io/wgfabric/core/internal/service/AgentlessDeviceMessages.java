@@ -64,10 +64,10 @@ public final class AgentlessDeviceMessages {
      * The gateway nodes for agentless WireGuard clients.
      *
      * @param nodes the names of the gateway nodes
-     * @param shared the settings common to all gateways; null if they were never configured
+     * @param settings the settings common to all gateways; null if they were never configured
      */
     public record GatewayList(
-            List<NodeName> nodes, @Nullable GatewaySettings shared) {}
+            List<NodeName> nodes, @Nullable GatewaySettings settings) {}
 
     /**
      * A request to migrate an existing WireGuard server's configuration into the cluster. The cluster's gateway nodes
@@ -77,7 +77,7 @@ public final class AgentlessDeviceMessages {
      * @param privateKey the server's 32-byte WireGuard private key, which the gateways take over
      * @param pools the subnets of the server's interface
      * @param addresses the server's own addresses in those subnets
-     * @param exit whether to require that the gateways are exit nodes already
+     * @param requireExitNode whether to require that the gateways are exit nodes already
      * @param peers the server's clients, which become devices; at least one
      * @param routes the routes to approve on each gateway that advertises them
      */
@@ -86,7 +86,7 @@ public final class AgentlessDeviceMessages {
             Bytes privateKey,
             List<Prefix> pools,
             List<Address> addresses,
-            boolean exit,
+            boolean requireExitNode,
             List<ImportedPeer> peers,
             @Nullable List<Prefix> routes) {
         public DeviceImportRequest {

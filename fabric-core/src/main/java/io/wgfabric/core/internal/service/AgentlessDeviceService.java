@@ -87,7 +87,7 @@ public final class AgentlessDeviceService {
      * key returns the same device.
      */
     public CompletionStage<DeviceConfig> add(Actor actor, RequestId request, AddDeviceRequest spec, PublicKey key) {
-        return ensureGateways(Boolean.TRUE.equals(spec.exit()))
+        return ensureGateways(Boolean.TRUE.equals(spec.useExitNode()))
                 .thenCompose(view -> admit(view, actor, request, null, spec, key));
     }
 
@@ -145,11 +145,11 @@ public final class AgentlessDeviceService {
             AddDeviceRequest spec,
             PublicKey key) {
         NodeId id = DeterministicIdGenerator.node(keyring.cluster(), actor.id(), request);
-        boolean exit = Boolean.TRUE.equals(spec.exit());
+        boolean exit = Boolean.TRUE.equals(spec.useExitNode());
         if (view.node(id).isPresent()) {
             return CompletableFuture.completedStage(config(view, id, key, exit));
         }
-        boolean usesPsk = view.cluster().orElseThrow().presharedKeys().on();
+        boolean usesPsk = view.cluster().orElseThrow().presharedKeys().enabled();
         Bytes presharedKey = usesPsk ? Bytes.of(SecretCipher.generateKey()) : null;
         AgentlessDeviceSpec device = new AgentlessDeviceSpec(
                 id,
@@ -168,7 +168,7 @@ public final class AgentlessDeviceService {
         return fabric.dryRun(actor, derivedRequestId, command)
                 .thenCompose(dryRun -> {
                     if (token != null && dryRun instanceof CommandOutcome.Rejected rejected) {
-                        rejections.record("join", rejected.rejection().reason(), actor.from());
+                        rejections.record("join", rejected.rejection().reason(), actor.remoteAddress());
                         throw new CommandRejectedException(rejected.rejection());
                     }
                     requireExitNodes(exit, gateways(view));
@@ -246,7 +246,7 @@ public final class AgentlessDeviceService {
                     InternalCommand.ImportServer command = importCommand(view, request, server);
                     List<Map.Entry<Actor, Command>> commands = new ArrayList<>();
                     for (Node gateway : selectGateways(view, server.gateways())) {
-                        Set<Prefix> offered = new TreeSet<>(gateway.routing().offered());
+                        Set<Prefix> offered = new TreeSet<>(gateway.routing().advertised());
                         offered.addAll(command.routes());
                         if (!gateway.isManager()) {
                             offered.add(view.cluster().orElseThrow().pools().get(0));
@@ -255,8 +255,8 @@ public final class AgentlessDeviceService {
                                 gateway.isManager() ? Actor.Kind.MANAGER : Actor.Kind.PEER,
                                 gateway.id().text(),
                                 "");
-                        commands.add(
-                                Map.entry(node, new InternalCommand.OfferRoutes(gateway.id(), List.copyOf(offered))));
+                        commands.add(Map.entry(
+                                node, new InternalCommand.AdvertiseRoutes(gateway.id(), List.copyOf(offered))));
                     }
                     commands.add(Map.entry(actor, command));
                     FabricStateView result = fabric.preview(commands);
@@ -273,7 +273,7 @@ public final class AgentlessDeviceService {
     private InternalCommand.ImportServer importCommand(
             FabricStateView view, RequestId request, DeviceImportRequest server) {
         List<Node> nodes = selectGateways(view, server.gateways());
-        requireExitNodes(server.exit(), nodes);
+        requireExitNodes(server.requireExitNode(), nodes);
         GatewaySettings current = gatewaySettings(view);
         boolean repeated = current != null && current.key().equals(publicKey(server.privateKey()));
         Map<PublicKey, Node> existing = repeated ? devicesByKey(view) : Map.of();

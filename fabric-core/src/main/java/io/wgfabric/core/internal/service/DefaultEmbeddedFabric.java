@@ -9,9 +9,9 @@ import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.security.AccessLevel;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Authorizer;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.ConfigProvider;
 import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.Ipam;
@@ -137,7 +137,8 @@ public final class DefaultEmbeddedFabric implements EmbeddedFabric {
     private static void bootstrap(Fabric fabric, List<Prefix> pools, Bytes sealingKey, InstantSource clock) {
         ClusterId cluster = ClusterId.of(new SecureRandom().nextLong());
         OperatorCredential unusedCredential = OperatorCredential.generate();
-        Operator admin = new Operator(unusedCredential.id(), "application", AccessLevel.ADMIN, unusedCredential.hash());
+        Operator admin =
+                new Operator(unusedCredential.id(), "application", OperatorRole.ADMIN, unusedCredential.hash());
         Actor actor = Actor.system("bootstrap");
         SecretCipher cipher = new SecretCipher(sealingKey.toArray());
         Command command = ClusterKeyring.bootstrap(cluster, pools, cipher, admin, clock.instant());
@@ -172,7 +173,7 @@ public final class DefaultEmbeddedFabric implements EmbeddedFabric {
     public void setAuthorizer(Authorizer authorizer) {
         fabric.setAuthorizer(attempt -> authorizer.allow(attempt).thenApply(allowed -> {
             if (!allowed) {
-                String from = attempt.actor().from();
+                String from = attempt.actor().remoteAddress();
                 rejections.record(attempt.action(), CommandRejection.Reason.NOT_ALLOWED, from);
             }
             return allowed;

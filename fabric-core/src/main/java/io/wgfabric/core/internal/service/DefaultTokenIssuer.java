@@ -83,7 +83,7 @@ public final class DefaultTokenIssuer implements TokenIssuer {
                 new TreeSet<>(tags),
                 spec.address(),
                 Boolean.TRUE.equals(spec.ephemeral()),
-                spec.needsApproval(),
+                Boolean.TRUE.equals(spec.needsApproval()),
                 spec.graceSeconds() == null ? null : positiveDuration("graceSeconds", spec.graceSeconds()),
                 spec.name());
     }

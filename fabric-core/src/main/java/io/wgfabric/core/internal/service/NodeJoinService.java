@@ -113,7 +113,7 @@ public final class NodeJoinService {
         } catch (CryptoException e) {
             return rejectInvalid(e, remoteAddress);
         }
-        RequestId requestId = JoinRequest.deriveRequestId(request.request(), tlsKey);
+        RequestId requestId = JoinRequest.deriveRequestId(request.requestId(), tlsKey);
         NodeId node =
                 DeterministicIdGenerator.node(keyring.cluster(), token.id().text(), requestId);
         JoinNode command = new JoinNode(
@@ -145,9 +145,9 @@ public final class NodeJoinService {
         if (response != null) {
             JoinResponse.NewNode node = response.node();
             String message = "Node {0} ({1}) joined from {2}, request {3}";
-            LOGGER.log(Level.INFO, message, node.name(), node.id(), actor.from(), requestId);
+            LOGGER.log(Level.INFO, message, node.name(), node.id(), actor.remoteAddress(), requestId);
         } else {
-            LOGGER.log(Level.DEBUG, "Join request {2} from {0} failed: {1}", actor.from(), failure, requestId);
+            LOGGER.log(Level.DEBUG, "Join request {2} from {0} failed: {1}", actor.remoteAddress(), failure, requestId);
         }
     }
 
@@ -195,7 +195,7 @@ public final class NodeJoinService {
         }
         return fabric.dryRun(actor, requestId, command).thenCompose(dryRun -> {
             if (dryRun instanceof CommandOutcome.Rejected rejected) {
-                rejections.record("join", rejected.rejection().reason(), actor.from());
+                rejections.record("join", rejected.rejection().reason(), actor.remoteAddress());
                 throw new CommandRejectedException(rejected.rejection());
             }
             return commit(actor, requestId, command, tlsKey);

@@ -101,7 +101,7 @@ final class AddressAllocationHandler {
         tx.events.add(new Event.PoolRemoved(pool));
         for (Node node : tx.nodes().values()) {
             // The offer to be a hub would otherwise turn into a subnet route.
-            List<Prefix> advertised = new ArrayList<>(node.routing().offered());
+            List<Prefix> advertised = new ArrayList<>(node.routing().advertised());
             if (advertised.remove(pool)) {
                 tx.updateNode(node.withRouting(node.routing().withAdvertised(advertised)));
             }
@@ -118,7 +118,7 @@ final class AddressAllocationHandler {
                         .with(node.name());
             }
             // Only the hub's own host can extend its consent to another pool.
-            List<Prefix> advertised = node.routing().offered();
+            List<Prefix> advertised = node.routing().advertised();
             if (node.isHub()
                     && !node.isManager()
                     && advertised.contains(pool)
@@ -254,12 +254,12 @@ final class AddressAllocationHandler {
         if (token != null) {
             return addressTaken(address, MessageCode.RELEASE_BLOCKED_BY_TOKEN, address, token);
         }
-        AddressAllocator.AddressHold coolDown = allocator.activeHold(address, tx.time);
-        if (coolDown == null) {
+        AddressAllocator.AddressHold cooldown = allocator.activeHold(address, tx.time);
+        if (cooldown == null) {
             return rejected(address, Reason.ADDRESS_UNKNOWN, MessageCode.ADDRESS_NOT_RESERVED, address);
         }
-        tx.addresses = allocator.endCoolDown(address);
+        tx.addresses = allocator.endCooldown(address);
         tx.events.add(new Event.AddressReleased(address));
-        return accepted(address, MessageCode.COOL_DOWN_SKIPPED, coolDown.until());
+        return accepted(address, MessageCode.COOLDOWN_SKIPPED, cooldown.until());
     }
 }

@@ -61,20 +61,21 @@ public final class AgentlessDeviceHandler {
                 return result;
             }
         }
-        CommandHandlerResult rejection = storeSecret(tx, GATEWAY_KEY_NAME, command.secret(), command.sealing());
-        rejection = rejection == null ? applyGatewaySettings(tx, command.shared()) : rejection;
+        CommandHandlerResult rejection =
+                storeSecret(tx, GATEWAY_KEY_NAME, command.secret(), command.sealingGeneration());
+        rejection = rejection == null ? applyGatewaySettings(tx, command.settings()) : rejection;
         if (rejection != null) {
             return rejection;
         }
         assignGateways(tx, command.nodes());
         for (AgentlessDeviceSpec device : command.devices()) {
             CommandHandlerResult result =
-                    admit(tx, new InternalCommand.AddDevice(null, device, command.sealing()), true);
+                    admit(tx, new InternalCommand.AddDevice(null, device, command.sealingGeneration()), true);
             if (result.isRejected()) {
                 return result;
             }
         }
-        GatewaySettings shared = command.shared();
+        GatewaySettings shared = command.settings();
         Object imported = command.devices().isEmpty()
                 ? ""
                 : MessageCode.SUFFIX_DEVICES_IMPORTED.with(command.devices().size());
@@ -121,7 +122,7 @@ public final class AgentlessDeviceHandler {
             return MessageCode.GATEWAY_LIMIT_REACHED.with(ClusterLimits.MAX_GATEWAYS);
         }
         GatewaySettings current = gatewaySettings(tx);
-        if (current == null || !current.key().equals(command.shared().key())) {
+        if (current == null || !current.key().equals(command.settings().key())) {
             // The system actor may only create the first key, so that two racing managers cannot replace each other's
             // key.
             if (command.secret() == null || (current != null && tx.actor.kind() == Actor.Kind.SYSTEM)) {
@@ -131,7 +132,7 @@ public final class AgentlessDeviceHandler {
                 return MessageCode.GATEWAY_KEY_IN_USE.with();
             }
         }
-        int port = command.shared().port();
+        int port = command.settings().port();
         for (NodeId id : command.nodes()) {
             Node node = tx.nodes().get(id);
             if (node == null || !node.isHub()) {
@@ -149,7 +150,7 @@ public final class AgentlessDeviceHandler {
         // Quarantine, token revocation and expiry always succeed.
         boolean checked = (command instanceof InternalCommand.SetGateways set && !Boolean.TRUE.equals(set.force()))
                 || command instanceof InternalCommand.ImportServer
-                || command instanceof InternalCommand.OfferRoutes
+                || command instanceof InternalCommand.AdvertiseRoutes
                 || command instanceof Command.SetHub
                 || (command instanceof Command.RemoveNode && tx.actor.kind() != Actor.Kind.SYSTEM);
         GatewaySettings previous =
@@ -240,7 +241,7 @@ public final class AgentlessDeviceHandler {
                         () -> validate(tx, device),
                         () -> NameGuard.validateClaim(tx, id, name, origin, token),
                         () -> JoinHandler.validate(tx, id, name, keys),
-                        () -> storeSecret(tx, pskSecretName(id), device.presharedKey(), command.sealing()),
+                        () -> storeSecret(tx, pskSecretName(id), device.presharedKey(), command.sealingGeneration()),
                         () -> addresses.isEmpty()
                                 ? JoinHandler.allocateAddresses(tx, id, name, token, addresses)
                                 : lease(tx, device))

@@ -34,8 +34,8 @@ final class ClusterLifecycleHandler {
             return rejected(command.cluster(), Reason.INVALID, error);
         }
         List<Prefix> pools = List.copyOf(command.pools());
-        tx.cluster =
-                new Cluster(command.cluster(), FIRST_EPOCH, command.level(), pools, command.caCertificate(), tx.time);
+        tx.cluster = new Cluster(
+                command.cluster(), FIRST_EPOCH, command.featureLevel(), pools, command.caCertificate(), tx.time);
         tx.secrets = TreePMap.from(command.secrets());
         tx.publicKeys = TreePMap.from(command.publicKeys());
         tx.operators = tx.operators.plus(command.admin().id(), command.admin());

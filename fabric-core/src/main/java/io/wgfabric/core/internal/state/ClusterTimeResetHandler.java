@@ -80,7 +80,7 @@ final class ClusterTimeResetHandler {
             if (generations.since().isAfter(now)) {
                 tx.signing = tx.signing.plus(
                         entry.getKey(),
-                        new SigningKeyVersions(generations.oldest(), generations.used(), generations.newest(), now));
+                        new SigningKeyVersions(generations.oldest(), generations.active(), generations.newest(), now));
             }
         }
         tx.removedNodes = TombstoneTable.of(tx.removedNodes.oldestFirst().stream()
@@ -100,7 +100,7 @@ final class ClusterTimeResetHandler {
      */
     private static AddressHold clampHold(StateTransaction tx, AddressHold hold, Instant now) {
         Token token = hold.token() == null ? null : tx.tokens.get(hold.token());
-        Instant latest = token == null ? now.plus(ClusterLimits.ADDRESS_COOL_DOWN) : token.expires();
+        Instant latest = token == null ? now.plus(ClusterLimits.ADDRESS_COOLDOWN) : token.expires();
         return hold.until().isAfter(latest) ? new AddressHold(latest, hold.token()) : hold;
     }
 }

@@ -10,9 +10,9 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.state.FabricStateView;
-import io.wgfabric.api.security.AccessLevel;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Authorizer;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.Command.AddPool;
 import io.wgfabric.core.internal.command.Command.ApproveNode;
@@ -32,26 +32,28 @@ import io.wgfabric.core.internal.command.Command.RetireSigningKey;
 import io.wgfabric.core.internal.command.Command.RevokeOperator;
 import io.wgfabric.core.internal.command.Command.RevokeToken;
 import io.wgfabric.core.internal.command.Command.RotateNodeKey;
+import io.wgfabric.core.internal.command.Command.SetDnsUpstream;
 import io.wgfabric.core.internal.command.Command.SetHub;
 import io.wgfabric.core.internal.command.Command.SetIdentityProvider;
-import io.wgfabric.core.internal.command.Command.SetMeshPolicy;
+import io.wgfabric.core.internal.command.Command.SetMeshSettings;
 import io.wgfabric.core.internal.command.Command.SetPolicy;
 import io.wgfabric.core.internal.command.Command.SetTime;
-import io.wgfabric.core.internal.command.Command.SetUpstream;
 import io.wgfabric.core.internal.command.Command.TagNode;
+import io.wgfabric.core.internal.state.InternalCommand.ActivateRouter;
+import io.wgfabric.core.internal.state.InternalCommand.ActivateSigningKey;
 import io.wgfabric.core.internal.state.InternalCommand.AddDevice;
 import io.wgfabric.core.internal.state.InternalCommand.AddTenant;
 import io.wgfabric.core.internal.state.InternalCommand.AdvanceRotation;
+import io.wgfabric.core.internal.state.InternalCommand.AdvertiseRoutes;
 import io.wgfabric.core.internal.state.InternalCommand.BootstrapCluster;
 import io.wgfabric.core.internal.state.InternalCommand.BypassHub;
 import io.wgfabric.core.internal.state.InternalCommand.CreateToken;
 import io.wgfabric.core.internal.state.InternalCommand.EndQuarantine;
 import io.wgfabric.core.internal.state.InternalCommand.JoinNode;
 import io.wgfabric.core.internal.state.InternalCommand.MoveDevices;
-import io.wgfabric.core.internal.state.InternalCommand.OfferRoutes;
 import io.wgfabric.core.internal.state.InternalCommand.PublishKey;
-import io.wgfabric.core.internal.state.InternalCommand.RaiseLevel;
-import io.wgfabric.core.internal.state.InternalCommand.RecordRefusal;
+import io.wgfabric.core.internal.state.InternalCommand.RaiseFeatureLevel;
+import io.wgfabric.core.internal.state.InternalCommand.RecordRejection;
 import io.wgfabric.core.internal.state.InternalCommand.RecoverCluster;
 import io.wgfabric.core.internal.state.InternalCommand.RotateSealingKey;
 import io.wgfabric.core.internal.state.InternalCommand.RotateSigningKey;
@@ -59,8 +61,6 @@ import io.wgfabric.core.internal.state.InternalCommand.SetGateways;
 import io.wgfabric.core.internal.state.InternalCommand.SetIdentityProviderWithSecret;
 import io.wgfabric.core.internal.state.InternalCommand.SetPresharedKeys;
 import io.wgfabric.core.internal.state.InternalCommand.UpdateNode;
-import io.wgfabric.core.internal.state.InternalCommand.UseRouter;
-import io.wgfabric.core.internal.state.InternalCommand.UseSigningKey;
 import io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement;
 import io.wgfabric.core.internal.state.model.CommandEnvelope;
 import java.util.List;
@@ -109,19 +109,20 @@ public final class CommandRegistry {
             define("publish-key/1", PublishKey.class, c -> self(c.node()), KeyRotationHandler::publish),
             define("advance-rotation/1", AdvanceRotation.class, c -> system(c.node()), KeyRotationHandler::advance),
             define(
-                    "record-refusal/1",
-                    RecordRefusal.class,
+                    "record-rejection/1",
+                    RecordRejection.class,
                     c -> system(c.subject()),
                     PermissionChecker::recordRejection),
             define(
-                    "raise-level/1",
-                    RaiseLevel.class,
-                    c -> system("level " + c.level()),
+                    "raise-feature-level/1",
+                    RaiseFeatureLevel.class,
+                    c -> system("level " + c.featureLevel()),
                     FeatureLevelUpgradeHandler::raise),
             define(
                     "recover-cluster/1",
                     RecoverCluster.class,
-                    c -> new PermissionRequirement(c.survivor(), null, false, false, AccessLevel.OPERATOR, false, true),
+                    c -> new PermissionRequirement(
+                            c.survivor(), null, false, false, OperatorRole.OPERATOR, false, true),
                     ClusterLifecycleHandler::recover),
             define(
                     "rotate-sealing-key/1",
@@ -163,8 +164,8 @@ public final class CommandRegistry {
                     c -> admins(SigningKeyHandler.subject(c.key(), c.generation())),
                     SigningKeyHandler::rotate),
             define(
-                    "use-signing-key/1",
-                    UseSigningKey.class,
+                    "activate-signing-key/1",
+                    ActivateSigningKey.class,
                     c -> system(SigningKeyHandler.subject(c.key(), c.generation())),
                     SigningKeyHandler::activate),
             define(
@@ -173,8 +174,8 @@ public final class CommandRegistry {
                     c -> admins(SigningKeyHandler.subject(c.key(), c.generation())),
                     SigningKeyHandler::retire),
             define(
-                    "set-mesh-policy/1",
-                    SetMeshPolicy.class,
+                    "set-mesh-settings/1",
+                    SetMeshSettings.class,
                     c -> admins("mesh"),
                     SubnetRoutingHandler::setMeshSettings),
             define(
@@ -184,7 +185,7 @@ public final class CommandRegistry {
                     PresharedKeyHandler::set),
             define("set-hub/1", SetHub.class, c -> operators(c.node()), SubnetRoutingHandler::setHub),
             define("set-ipv6/1", InternalCommand.SetIpv6.class, c -> self(c.node()), NodeCommandHandler::setIpv6),
-            define("offer-routes/1", OfferRoutes.class, c -> self(c.node()), SubnetRoutingHandler::advertise),
+            define("advertise-routes/1", AdvertiseRoutes.class, c -> self(c.node()), SubnetRoutingHandler::advertise),
             define("approve-routes/1", ApproveRoutes.class, c -> operators(c.node()), SubnetRoutingHandler::approve),
             define(
                     "set-time/1",
@@ -201,8 +202,12 @@ public final class CommandRegistry {
                     ChangeDns.class,
                     c -> c.domain() == null ? operators("dns") : admins("dns"),
                     DnsHandler::change),
-            define("set-upstream/1", SetUpstream.class, c -> admins("dns"), DnsHandler::setUpstream),
-            define("use-router/1", UseRouter.class, c -> system(c.node()), SubnetRoutingHandler::activateRouter),
+            define("set-dns-upstream/1", SetDnsUpstream.class, c -> admins("dns"), DnsHandler::setUpstream),
+            define(
+                    "activate-router/1",
+                    ActivateRouter.class,
+                    c -> system(c.node()),
+                    SubnetRoutingHandler::activateRouter),
             define(
                     "set-gateways/1",
                     SetGateways.class,

@@ -88,7 +88,7 @@ final class DnsHandler {
         return accepted(SUBJECT, MessageCode.DNS_CHANGED, added, command.remove(), domainChange);
     }
 
-    static CommandHandlerResult setUpstream(StateTransaction tx, Command.SetUpstream command) {
+    static CommandHandlerResult setUpstream(StateTransaction tx, Command.SetDnsUpstream command) {
         Cluster cluster = tx.requireCluster();
         DnsUpstream upstream = command.upstream();
         CommandHandlerResult reserved = upstream.servers().isEmpty() ? null : validateDomain(upstream.domain());

@@ -70,7 +70,7 @@ public final class FabricStateMachine {
                 ? new CommandOutcome.Accepted(tx.revision, tx.events)
                 : new CommandOutcome.Rejected(tx.revision, rejection);
         boolean routine = isRoutine(envelope.actor(), envelope.command(), rejection != null);
-        AuditLogHashChain updatedChain = (routine ? state.routineAudit() : state.audit())
+        AuditLogHashChain updatedChain = (routine ? state.nodeAudit() : state.audit())
                 .append(
                         routine ? ClusterLimits.MAX_ROUTINE_AUDIT_ENTRIES : ClusterLimits.MAX_AUDIT_ENTRIES,
                         new AuditEntry(
@@ -78,7 +78,7 @@ public final class FabricStateMachine {
                                 tx.revision,
                                 tx.time,
                                 envelope.actor(),
-                                envelope.request(),
+                                envelope.requestId(),
                                 CommandRegistry.name(envelope.command()),
                                 result.subject(),
                                 rejection == null
@@ -91,9 +91,7 @@ public final class FabricStateMachine {
                 state.requests().plus(IdempotencyTable.RequestKey.of(envelope), fingerprint, outcome, uptime);
         return new ApplyResult(
                 tx.toState(
-                        requests,
-                        routine ? state.audit() : updatedChain,
-                        routine ? updatedChain : state.routineAudit()),
+                        requests, routine ? state.audit() : updatedChain, routine ? updatedChain : state.nodeAudit()),
                 outcome);
     }
 
@@ -101,16 +99,16 @@ public final class FabricStateMachine {
     private static boolean isRoutine(Actor actor, Command command, boolean rejected) {
         if (command instanceof InternalCommand.BypassHub
                 || command instanceof InternalCommand.MoveDevices
-                || command instanceof InternalCommand.UseRouter) {
+                || command instanceof InternalCommand.ActivateRouter) {
             return true;
         }
         boolean byNode = actor.kind() == Actor.Kind.PEER || actor.kind() == Actor.Kind.MANAGER;
         return command instanceof InternalCommand.UpdateNode
                 || command instanceof InternalCommand.PublishKey
-                || command instanceof InternalCommand.OfferRoutes
+                || command instanceof InternalCommand.AdvertiseRoutes
                 || command instanceof InternalCommand.SetIpv6
                 || command instanceof InternalCommand.AdvanceRotation
-                || command instanceof InternalCommand.RecordRefusal
+                || command instanceof InternalCommand.RecordRejection
                 || (command instanceof Command.RotateNodeKey && byNode)
                 || (actor.kind() == Actor.Kind.PEER && rejected);
     }

@@ -22,7 +22,7 @@ final class FeatureLevelUpgradeHandler {
     static @Nullable CommandHandlerResult validate(StateTransaction tx, Object subject, Command command) {
         Cluster cluster = tx.cluster;
         int required = command.requiredFeatureLevel();
-        if (cluster == null || required <= cluster.level()) {
+        if (cluster == null || required <= cluster.featureLevel()) {
             return null;
         }
         List<String> outdatedManagers = managersBelow(tx, required);
@@ -30,41 +30,41 @@ final class FeatureLevelUpgradeHandler {
                 subject,
                 Reason.LEVEL_TOO_LOW,
                 outdatedManagers.isEmpty()
-                        ? MessageCode.LEVEL_NOT_RAISED_YET.with(required, cluster.level())
+                        ? MessageCode.LEVEL_NOT_RAISED_YET.with(required, cluster.featureLevel())
                         : MessageCode.LEVEL_NEEDS_UPGRADE.with(
-                                required, cluster.level(), String.join(", ", outdatedManagers)));
+                                required, cluster.featureLevel(), String.join(", ", outdatedManagers)));
     }
 
     static @Nullable CommandHandlerResult validate(
             StateTransaction tx, Object subject, @Nullable ManagerEndpoints services) {
         Cluster cluster = tx.cluster;
-        if (cluster == null || services == null || services.maxFeatureLevel() >= cluster.level()) {
+        if (cluster == null || services == null || services.maxFeatureLevel() >= cluster.featureLevel()) {
             return null;
         }
         return rejected(
                 subject,
                 Reason.LEVEL_TOO_LOW,
                 MessageCode.MANAGER_TOO_OLD,
-                cluster.level(),
+                cluster.featureLevel(),
                 services.maxFeatureLevel());
     }
 
-    static CommandHandlerResult raise(StateTransaction tx, InternalCommand.RaiseLevel command) {
+    static CommandHandlerResult raise(StateTransaction tx, InternalCommand.RaiseFeatureLevel command) {
         Cluster cluster = tx.cluster;
-        if (cluster == null || command.level() <= cluster.level()) {
-            return rejected("level " + command.level(), Reason.INVALID, MessageCode.LEVEL_ALREADY_REACHED);
+        if (cluster == null || command.featureLevel() <= cluster.featureLevel()) {
+            return rejected("level " + command.featureLevel(), Reason.INVALID, MessageCode.LEVEL_ALREADY_REACHED);
         }
-        List<String> outdatedManagers = managersBelow(tx, command.level());
+        List<String> outdatedManagers = managersBelow(tx, command.featureLevel());
         if (!outdatedManagers.isEmpty()) {
             return rejected(
-                    "level " + command.level(),
+                    "level " + command.featureLevel(),
                     Reason.LEVEL_TOO_LOW,
                     MessageCode.LEVEL_BLOCKED_BY_MANAGERS,
                     String.join(", ", outdatedManagers));
         }
-        tx.cluster = cluster.withLevel(command.level());
-        tx.events.add(new Event.LevelRaised(command.level()));
-        return accepted("level " + command.level(), MessageCode.LEVEL_RAISED, cluster.level());
+        tx.cluster = cluster.withFeatureLevel(command.featureLevel());
+        tx.events.add(new Event.FeatureLevelRaised(command.featureLevel()));
+        return accepted("level " + command.featureLevel(), MessageCode.LEVEL_RAISED, cluster.featureLevel());
     }
 
     private static List<String> managersBelow(StateTransaction tx, int level) {

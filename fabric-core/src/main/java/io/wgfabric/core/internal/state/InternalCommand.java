@@ -40,7 +40,7 @@ public sealed interface InternalCommand extends Command.Internal {
     /**
      * Creates the cluster. This is the first command in every log.
      *
-     * @param level the initial feature level
+     * @param featureLevel the initial feature level
      * @param pools the initial address pools; {@link Command.AddPool} adds more
      * @param caCertificate the DER-encoded CA certificate
      * @param secrets the cluster's sealed private keys by name
@@ -48,7 +48,7 @@ public sealed interface InternalCommand extends Command.Internal {
      */
     record BootstrapCluster(
             ClusterId cluster,
-            int level,
+            int featureLevel,
             List<Prefix> pools,
             Bytes caCertificate,
             SortedMap<String, Bytes> secrets,
@@ -72,7 +72,7 @@ public sealed interface InternalCommand extends Command.Internal {
      * @param notBefore the start of the validity period; null for now
      * @param ttl the length of the validity period
      * @param uses the maximum number of joins; 0 for unlimited
-     * @param approval true if joining nodes need an operator's approval, otherwise null; not allowed for managers
+     * @param needsApproval whether joining nodes need an operator's approval; not allowed for managers
      * @param grace how long its ephemeral nodes can be offline; null for {@link ClusterLimits#DEFAULT_EPHEMERAL_GRACE}
      * @param name the name that the joining node gets, whatever name it asks for; null to let the node choose
      */
@@ -85,7 +85,7 @@ public sealed interface InternalCommand extends Command.Internal {
             SortedSet<String> tags,
             @Nullable Address address,
             boolean ephemeral,
-            @Nullable Boolean approval,
+            boolean needsApproval,
             @Nullable Duration grace,
             @Nullable NodeName name)
             implements InternalCommand {
@@ -94,8 +94,6 @@ public sealed interface InternalCommand extends Command.Internal {
             Objects.requireNonNull(role);
             Objects.requireNonNull(ttl);
             Objects.requireNonNull(tags);
-            // Normalize false to null so that equal commands serialize to equal bytes.
-            approval = Boolean.TRUE.equals(approval) ? approval : null;
         }
 
         public CreateToken(
@@ -107,7 +105,7 @@ public sealed interface InternalCommand extends Command.Internal {
                 SortedSet<String> tags,
                 @Nullable Address address,
                 boolean ephemeral) {
-            this(token, role, notBefore, ttl, uses, tags, address, ephemeral, null, null, null);
+            this(token, role, notBefore, ttl, uses, tags, address, ephemeral, false, null, null);
         }
     }
 
@@ -151,10 +149,10 @@ public sealed interface InternalCommand extends Command.Internal {
      * Publishes a node's new public key during a key rotation. The key is for the WireGuard interface that is not in
      * use.
      */
-    record PublishKey(NodeId node, InterfaceSlot plane, PublicKey key) implements InternalCommand {
+    record PublishKey(NodeId node, InterfaceSlot slot, PublicKey key) implements InternalCommand {
         public PublishKey {
             Objects.requireNonNull(node);
-            Objects.requireNonNull(plane);
+            Objects.requireNonNull(slot);
             Objects.requireNonNull(key);
         }
     }
@@ -180,8 +178,8 @@ public sealed interface InternalCommand extends Command.Internal {
      * @param count the number of rejections since the last entry; they are aggregated so that an attacker cannot flood
      *     the log
      */
-    record RecordRefusal(String subject, CommandRejection.Reason reason, int count) implements InternalCommand {
-        public RecordRefusal {
+    record RecordRejection(String subject, CommandRejection.Reason reason, int count) implements InternalCommand {
+        public RecordRejection {
             Objects.requireNonNull(subject);
             Objects.requireNonNull(reason);
         }
@@ -191,7 +189,7 @@ public sealed interface InternalCommand extends Command.Internal {
      * Raises the feature level (cluster protocol version). Every manager must support the new level. This cannot
      * be undone.
      */
-    record RaiseLevel(int level) implements InternalCommand {}
+    record RaiseFeatureLevel(int featureLevel) implements InternalCommand {}
 
     /**
      * Recovers a cluster that has lost its quorum by removing all managers but one. This starts a new epoch, and any
@@ -214,7 +212,7 @@ public sealed interface InternalCommand extends Command.Internal {
      *
      * @param generation the current generation plus one
      * @param secrets all secrets of the state by name, sealed with the new key
-     * @param wrapped the new key for each active manager, encrypted with its {@link ManagerEndpoints#key}
+     * @param wrapped the new key for each active manager, encrypted with its {@link ManagerEndpoints#encryptionKey}
      */
     record RotateSealingKey(int generation, SortedMap<String, Bytes> secrets, SortedMap<NodeId, Bytes> wrapped)
             implements InternalCommand {
@@ -239,22 +237,22 @@ public sealed interface InternalCommand extends Command.Internal {
      * Starts a signing key rotation by publishing the next key to all managers.
      *
      * @param generation the newest generation plus one
-     * @param sealing the generation of the sealing key that encrypts {@code secret}
+     * @param sealingGeneration the generation of the sealing key that encrypts {@code secret}
      * @param secret the sealed private key
      * @param publicKey the public key, as in {@link BootstrapCluster#publicKeys}; for a CA, its certificate
-     * @param cross for a CA only: the new CA key, cross-signed by the previous CA
-     * @param signer for a CA only: the certificate that the new CA issued for the netmap signing key
-     * @param signerOf the generation of that netmap signing key; 0 for none
+     * @param crossCertificate for a CA only: the new CA key, cross-signed by the previous CA
+     * @param signerCertificate for a CA only: the certificate that the new CA issued for the netmap signing key
+     * @param signerGeneration the generation of that netmap signing key; 0 for none
      */
     record RotateSigningKey(
             SigningKeyType key,
             int generation,
-            int sealing,
+            int sealingGeneration,
             Bytes secret,
             Bytes publicKey,
-            @Nullable Bytes cross,
-            @Nullable Bytes signer,
-            int signerOf)
+            @Nullable Bytes crossCertificate,
+            @Nullable Bytes signerCertificate,
+            int signerGeneration)
             implements InternalCommand {
         public RotateSigningKey {
             Objects.requireNonNull(key);
@@ -262,14 +260,15 @@ public sealed interface InternalCommand extends Command.Internal {
             Objects.requireNonNull(publicKey);
         }
 
-        public RotateSigningKey(SigningKeyType key, int generation, int sealing, Bytes secret, Bytes publicKey) {
-            this(key, generation, sealing, secret, publicKey, null, null, 0);
+        public RotateSigningKey(
+                SigningKeyType key, int generation, int sealingGeneration, Bytes secret, Bytes publicKey) {
+            this(key, generation, sealingGeneration, secret, publicKey, null, null, 0);
         }
     }
 
     /** Activates the newest signing key. Submitted once every manager has that key. The old private key is deleted. */
-    record UseSigningKey(SigningKeyType key, int generation) implements InternalCommand {
-        public UseSigningKey {
+    record ActivateSigningKey(SigningKeyType key, int generation) implements InternalCommand {
+        public ActivateSigningKey {
             Objects.requireNonNull(key);
         }
     }
@@ -279,11 +278,11 @@ public sealed interface InternalCommand extends Command.Internal {
      * PresharedKeyState}. Has no effect if they are already in the requested state.
      *
      * @param generation to enable, the current generation plus one; to disable, the current generation
-     * @param sealing the generation of the sealing key that encrypts {@code secret}
+     * @param sealingGeneration the generation of the sealing key that encrypts {@code secret}
      * @param secret the sealed secret; null to disable PSKs
      */
     record SetPresharedKeys(
-            int generation, int sealing, @Nullable Bytes secret) implements InternalCommand {}
+            int generation, int sealingGeneration, @Nullable Bytes secret) implements InternalCommand {}
 
     /** Records whether IPv6 is enabled on a node's host. The node keeps its IPv6 address either way. */
     record SetIpv6(NodeId node, boolean enabled) implements InternalCommand {
@@ -293,18 +292,18 @@ public sealed interface InternalCommand extends Command.Internal {
     }
 
     /** Sets the subnet routes that a node advertises. A route carries no traffic until it is approved. */
-    record OfferRoutes(NodeId node, List<Prefix> networks) implements InternalCommand {
-        public OfferRoutes {
+    record AdvertiseRoutes(NodeId node, List<Prefix> routes) implements InternalCommand {
+        public AdvertiseRoutes {
             Objects.requireNonNull(node);
-            networks = List.copyOf(networks);
+            routes = List.copyOf(routes);
         }
     }
 
     /** Makes a standby router the active router for a subnet. Only the system actor submits this command. */
-    record UseRouter(NodeId node, Prefix network) implements InternalCommand {
-        public UseRouter {
+    record ActivateRouter(NodeId node, Prefix route) implements InternalCommand {
+        public ActivateRouter {
             Objects.requireNonNull(node);
-            Objects.requireNonNull(network);
+            Objects.requireNonNull(route);
         }
     }
 
@@ -312,61 +311,61 @@ public sealed interface InternalCommand extends Command.Internal {
      * Sets the gateways, which are the nodes that agentless WireGuard clients connect to. The pools and devices are
      * empty, except in imports that predate {@link ImportServer}.
      *
-     * @param shared the gateway settings; without addresses, the current ones are kept or one is allocated
+     * @param settings the gateway settings; without addresses, the current ones are kept or one is allocated
      * @param nodes at most {@link ClusterLimits#MAX_GATEWAYS} hubs; empty to stop serving devices
-     * @param sealing the generation of the sealing key that encrypts all secrets in this command
+     * @param sealingGeneration the generation of the sealing key that encrypts all secrets in this command
      * @param secret the sealed private key; null to keep the current one
      * @param force true to accept a change that may disconnect devices; otherwise null
      */
     record SetGateways(
-            GatewaySettings shared,
+            GatewaySettings settings,
             List<NodeId> nodes,
-            int sealing,
+            int sealingGeneration,
             @Nullable Bytes secret,
             List<Prefix> pools,
             List<AgentlessDeviceSpec> devices,
             @Nullable Boolean force)
             implements InternalCommand {
         public SetGateways {
-            Objects.requireNonNull(shared);
+            Objects.requireNonNull(settings);
             nodes = List.copyOf(nodes);
             pools = List.copyOf(pools);
             devices = List.copyOf(devices);
         }
 
         public SetGateways(
-                GatewaySettings shared,
+                GatewaySettings settings,
                 List<NodeId> nodes,
-                int sealing,
+                int sealingGeneration,
                 @Nullable Bytes secret,
                 List<Prefix> pools,
                 List<AgentlessDeviceSpec> devices) {
-            this(shared, nodes, sealing, secret, pools, devices, null);
+            this(settings, nodes, sealingGeneration, secret, pools, devices, null);
         }
     }
 
     /**
      * Makes nodes the gateways that replace a WireGuard server, and adds its subnets and clients, all or nothing.
      *
-     * @param shared the server's public key, endpoint and addresses
+     * @param settings the server's public key, endpoint and addresses
      * @param nodes the gateways, which become hubs; the devices are assigned to the first
-     * @param sealing the generation of the sealing key that encrypts all secrets in this command
+     * @param sealingGeneration the generation of the sealing key that encrypts all secrets in this command
      * @param secret the server's sealed private key
      * @param pools the subnets to add; unlike other pools, they need not be private
      * @param routes the routes to approve on every gateway that advertises them
      * @param devices the clients; a name that is not available gets a numeric suffix
      */
     record ImportServer(
-            GatewaySettings shared,
+            GatewaySettings settings,
             List<NodeId> nodes,
-            int sealing,
+            int sealingGeneration,
             Bytes secret,
             List<Prefix> pools,
             List<Prefix> routes,
             List<AgentlessDeviceSpec> devices)
             implements InternalCommand {
         public ImportServer {
-            Objects.requireNonNull(shared);
+            Objects.requireNonNull(settings);
             Objects.requireNonNull(secret);
             nodes = List.copyOf(nodes);
             pools = List.copyOf(pools);
@@ -379,9 +378,10 @@ public sealed interface InternalCommand extends Command.Internal {
      * Adds a device, which is a node without an agent.
      *
      * @param token the join token, which also determines the tags; null if an operator adds the device
-     * @param sealing the generation of the sealing key that encrypts the device's PSK
+     * @param sealingGeneration the generation of the sealing key that encrypts the device's PSK
      */
-    record AddDevice(@Nullable TokenId token, AgentlessDeviceSpec device, int sealing) implements InternalCommand {
+    record AddDevice(@Nullable TokenId token, AgentlessDeviceSpec device, int sealingGeneration)
+            implements InternalCommand {
         public AddDevice {
             Objects.requireNonNull(device);
         }
@@ -416,9 +416,9 @@ public sealed interface InternalCommand extends Command.Internal {
      * Sets the identity provider together with a new client secret.
      *
      * @param secretId a random number, so that a concurrent rotation of the sealing key notices the replacement
-     * @param sealing the generation of the sealing key that encrypts the secret
+     * @param sealingGeneration the generation of the sealing key that encrypts the secret
      */
-    record SetIdentityProviderWithSecret(IdentityProvider provider, long secretId, Bytes secret, int sealing)
+    record SetIdentityProviderWithSecret(IdentityProvider provider, long secretId, Bytes secret, int sealingGeneration)
             implements InternalCommand {
         private static final String PREFIX = "oidc-client-";
 

@@ -55,7 +55,7 @@ final class KeyRotationHandler {
         if (node == null) {
             return NodeCommandHandler.nodeNotFound(command.node());
         }
-        Phase expectedPhase = command.plane() == InterfaceSlot.SPARE ? Phase.REKEY_SPARE : Phase.REKEY_MAIN;
+        Phase expectedPhase = command.slot() == InterfaceSlot.SPARE ? Phase.REKEY_SPARE : Phase.REKEY_MAIN;
         if (node.rotation() == null || node.rotation().phase() != expectedPhase) {
             return wrongPhase(node, expectedPhase);
         }
@@ -63,15 +63,13 @@ final class KeyRotationHandler {
             return rejected(node.id(), Reason.KEY_TAKEN, MessageCode.KEY_IN_USE);
         }
         Node rekeyed = node.withKeys(
-                node.keys().withKey(command.plane(), command.key(), PresharedKeyHandler.activeGeneration(tx)),
+                node.keys().withKey(command.slot(), command.key(), PresharedKeyHandler.activeGeneration(tx)),
                 // Only a new main key resets the key age, so an aborted rotation does not.
-                command.plane() == InterfaceSlot.MAIN
-                        ? tx.time
-                        : node.keyState().since());
-        setPhase(tx, rekeyed, command.plane() == InterfaceSlot.SPARE ? Phase.READY : Phase.MOVE_BACK);
+                command.slot() == InterfaceSlot.MAIN ? tx.time : node.keyState().since());
+        setPhase(tx, rekeyed, command.slot() == InterfaceSlot.SPARE ? Phase.READY : Phase.MOVE_BACK);
         PresharedKeyHandler.deleteUnusedSecrets(tx);
         resumeWaiting(tx);
-        return accepted(node.id(), MessageCode.KEY_PUBLISHED, command.plane(), command.key());
+        return accepted(node.id(), MessageCode.KEY_PUBLISHED, command.slot(), command.key());
     }
 
     static CommandHandlerResult advance(StateTransaction tx, AdvanceRotation command) {
@@ -141,7 +139,7 @@ final class KeyRotationHandler {
 
     private static void setPhase(StateTransaction tx, Node node, @Nullable Phase phase) {
         KeyRotation current = node.rotation();
-        Instant began = current == null ? tx.time : current.began();
+        Instant began = current == null ? tx.time : current.started();
         tx.updateNode(node.withRotation(phase == null ? null : new KeyRotation(phase, began, tx.revision)));
     }
 

@@ -34,7 +34,7 @@ final class NodeQuarantineHandler {
         if (command.reason().length() > ClusterLimits.MAX_REASON_LENGTH) {
             return NodeCommandHandler.reasonTooLong(node.id());
         }
-        Duration period = command.period();
+        Duration period = command.duration();
         if (period != null
                 && (period.compareTo(MIN_DURATION) < 0
                         || period.compareTo(ClusterLimits.MAX_QUARANTINE_DURATION) > 0)) {

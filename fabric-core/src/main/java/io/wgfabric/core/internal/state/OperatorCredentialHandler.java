@@ -8,7 +8,7 @@ import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.api.internal.state.Operator;
-import io.wgfabric.api.security.AccessLevel;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.Command.CreateOperator;
 import io.wgfabric.core.internal.command.Command.RevokeOperator;
@@ -57,7 +57,7 @@ final class OperatorCredentialHandler {
     }
 
     static CommandHandlerResult setProviderWithSecret(StateTransaction tx, SetIdentityProviderWithSecret command) {
-        if (command.sealing() != tx.sealing.generation()) {
+        if (command.sealingGeneration() != tx.sealing.generation()) {
             return rejected("sign-in", Reason.SEALING_OUTDATED, MessageCode.SEALING_KEY_OUTDATED);
         }
         if (!SealingKeyHandler.haveValidLengths(List.of(command.secret()))) {
@@ -87,9 +87,9 @@ final class OperatorCredentialHandler {
                     command.operator(), Reason.OPERATOR_UNKNOWN, MessageCode.OPERATOR_NOT_FOUND, command.operator());
         }
         long admins = tx.operators.values().stream()
-                .filter(other -> other.access() == AccessLevel.ADMIN)
+                .filter(other -> other.role() == OperatorRole.ADMIN)
                 .count();
-        if (operator.access() == AccessLevel.ADMIN && admins == 1) {
+        if (operator.role() == OperatorRole.ADMIN && admins == 1) {
             return rejected(operator.id(), Reason.LAST_ADMIN, MessageCode.LAST_ADMIN, operator.name());
         }
         tx.operators = tx.operators.minus(operator.id());
@@ -98,7 +98,7 @@ final class OperatorCredentialHandler {
     }
 
     private static CommandHandlerResult acceptedFor(Operator operator) {
-        String role = operator.access().text();
+        String role = operator.role().text();
         return accepted(operator.id(), MessageCode.OPERATOR_NAME_AND_ROLE, operator.name(), role);
     }
 }

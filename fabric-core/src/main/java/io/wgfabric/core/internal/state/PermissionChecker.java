@@ -10,8 +10,8 @@ import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.internal.state.OperatorId;
-import io.wgfabric.api.security.AccessLevel;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.Event;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +32,7 @@ final class PermissionChecker {
     /**
      * Describes which callers may submit a command. Also names the command's target.
      *
-     * @param access the minimum access level of an operator; managers have {@link AccessLevel#OPERATOR}
+     * @param access the minimum role of an operator; managers have {@link OperatorRole#OPERATOR}
      * @param managers whether managers are allowed regardless of {@code access}
      */
     record PermissionRequirement(
@@ -40,11 +40,11 @@ final class PermissionChecker {
             @Nullable NodeId self,
             boolean operators,
             boolean tokens,
-            AccessLevel access,
+            OperatorRole access,
             boolean managers,
             boolean systemOnly) {
         PermissionRequirement(Object subject, @Nullable NodeId self, boolean operators, boolean tokens) {
-            this(subject, self, operators, tokens, AccessLevel.OPERATOR, operators, false);
+            this(subject, self, operators, tokens, OperatorRole.OPERATOR, operators, false);
         }
 
         static PermissionRequirement system(Object subject) {
@@ -56,7 +56,7 @@ final class PermissionChecker {
         }
 
         static PermissionRequirement admins(Object subject) {
-            return new PermissionRequirement(subject, null, true, false, AccessLevel.ADMIN, false, false);
+            return new PermissionRequirement(subject, null, true, false, OperatorRole.ADMIN, false, false);
         }
 
         static PermissionRequirement operatorsOrSelf(NodeId node) {
@@ -72,7 +72,8 @@ final class PermissionChecker {
         }
 
         PermissionRequirement requiringAdmin() {
-            return new PermissionRequirement(subject, self, operators, tokens, AccessLevel.ADMIN, managers, systemOnly);
+            return new PermissionRequirement(
+                    subject, self, operators, tokens, OperatorRole.ADMIN, managers, systemOnly);
         }
     }
 
@@ -100,8 +101,8 @@ final class PermissionChecker {
         return isAllowed(tx, tx.actor, PermissionRequirement.admins(""));
     }
 
-    static CommandHandlerResult recordRejection(StateTransaction tx, InternalCommand.RecordRefusal command) {
-        tx.events.add(new Event.RefusalRecorded());
+    static CommandHandlerResult recordRejection(StateTransaction tx, InternalCommand.RecordRejection command) {
+        tx.events.add(new Event.RejectionRecorded());
         String reason = command.reason().slug();
         return accepted(command.subject(), MessageCode.REQUESTS_REJECTED, command.count(), reason);
     }
@@ -122,7 +123,7 @@ final class PermissionChecker {
             case SYSTEM -> true;
             case APPLICATION -> !requirement.systemOnly();
             case OPERATOR -> requirement.operators() && isOperator(tx, actor.id(), requirement.access());
-            case PERSON -> requirement.operators() && isUser(tx, actor.user(), requirement.access());
+            case USER -> requirement.operators() && isUser(tx, actor.user(), requirement.access());
             case MANAGER -> isSelf(actor, requirement) || (requirement.managers() && isActiveManager(tx, actor.id()));
             case PEER -> isSelf(actor, requirement);
             case TOKEN -> requirement.tokens();
@@ -133,20 +134,20 @@ final class PermissionChecker {
         return requirement.self() != null && requirement.self().text().equals(actor.id());
     }
 
-    private static boolean isOperator(StateTransaction tx, String id, AccessLevel minAccess) {
+    private static boolean isOperator(StateTransaction tx, String id, OperatorRole minAccess) {
         Operator operator = OperatorId.isValid(id) ? tx.operators.get(new OperatorId(id)) : null;
-        return operator != null && operator.access().compareTo(minAccess) >= 0;
+        return operator != null && operator.role().compareTo(minAccess) >= 0;
     }
 
     /**
-     * Returns whether a signed-in user has the required access level. Users are not stored in the state, so this trusts
+     * Returns whether a signed-in user has the required role. Users are not stored in the state, so this trusts
      * the manager that verified the provider's token.
      */
-    private static boolean isUser(StateTransaction tx, Actor.@Nullable User user, AccessLevel minAccess) {
+    private static boolean isUser(StateTransaction tx, Actor.@Nullable User user, OperatorRole minAccess) {
         return tx.cluster != null
                 && tx.cluster.provider() != null
                 && user != null
-                && user.access().compareTo(minAccess) >= 0;
+                && user.role().compareTo(minAccess) >= 0;
     }
 
     private static boolean isActiveManager(StateTransaction tx, String id) {

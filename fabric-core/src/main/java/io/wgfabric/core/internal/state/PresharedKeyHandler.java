@@ -37,7 +37,7 @@ public final class PresharedKeyHandler {
         PresharedKeyState current = cluster.presharedKeys();
         Bytes secret = command.secret();
         boolean enable = secret != null;
-        if (enable == current.on()) {
+        if (enable == current.enabled()) {
             tx.events.add(new Event.PresharedKeysSet(current));
             return accepted(subject, enable ? MessageCode.ALREADY_ENABLED : MessageCode.ALREADY_DISABLED);
         }
@@ -47,7 +47,7 @@ public final class PresharedKeyHandler {
                     subject, Reason.SEALING_OUTDATED, MessageCode.PSK_CHANGED_CONCURRENTLY, current.generation());
         }
         if (secret != null) {
-            if (command.sealing() != tx.sealing.generation()) {
+            if (command.sealingGeneration() != tx.sealing.generation()) {
                 return rejected(subject, Reason.SEALING_OUTDATED, MessageCode.SEALING_KEY_OUTDATED);
             }
             if (secret.length() == 0 || secret.length() > MAX_BYTES) {

@@ -47,7 +47,7 @@ final class SealingKeyHandler {
             }
         }
         for (Node manager : managers.values()) {
-            if (manager.services() == null || manager.services().key() == null) {
+            if (manager.services() == null || manager.services().encryptionKey() == null) {
                 return rejected(
                         subject, Reason.SEALING_OUTDATED, MessageCode.MANAGER_LACKS_ENCRYPTION_KEY, manager.name());
             }

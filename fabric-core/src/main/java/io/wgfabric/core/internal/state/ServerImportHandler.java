@@ -34,12 +34,17 @@ final class ServerImportHandler {
     static CommandHandlerResult importServer(StateTransaction tx, InternalCommand.ImportServer command) {
         GatewaySettings current = tx.requireCluster().gateways();
         if (current != null
-                && !current.key().equals(command.shared().key())
+                && !current.key().equals(command.settings().key())
                 && tx.nodes().values().stream().anyMatch(Node::isDevice)) {
             return rejected(SUBJECT, Reason.INVALID, MessageCode.IMPORT_REPLACES_GATEWAY_KEY);
         }
         var gateways = new InternalCommand.SetGateways(
-                command.shared(), command.nodes(), command.sealing(), command.secret(), List.of(), List.of());
+                command.settings(),
+                command.nodes(),
+                command.sealingGeneration(),
+                command.secret(),
+                List.of(),
+                List.of());
         List<Supplier<CommandHandlerResult>> steps = new ArrayList<>();
         command.pools().forEach(pool -> steps.add(() -> AddressAllocationHandler.addImportedPool(tx, pool)));
         for (NodeId gateway : command.nodes()) {
@@ -58,8 +63,8 @@ final class ServerImportHandler {
                 SUBJECT,
                 MessageCode.SERVER_IMPORTED,
                 command.nodes(),
-                command.shared().endpoint(),
-                command.shared().key(),
+                command.settings().endpoint(),
+                command.settings().key(),
                 command.pools(),
                 command.routes(),
                 command.devices().size());
@@ -70,8 +75,8 @@ final class ServerImportHandler {
         NodeRoutingConfig routing =
                 Objects.requireNonNull(tx.nodes().get(gateway)).routing();
         List<Prefix> added = command.routes().stream()
-                .filter(route ->
-                        routing.offered().contains(route) && !routing.approved().contains(route))
+                .filter(route -> routing.advertised().contains(route)
+                        && !routing.approved().contains(route))
                 .toList();
         // Gateways that advertise the same subnet of one server are at the same site.
         boolean sameSite = tx.nodes().values().stream()
@@ -90,7 +95,7 @@ final class ServerImportHandler {
         for (Address address : device.addresses()) {
             // The client has never stopped using its address.
             if (tx.addresses.isCoolingDown(address, tx.time)) {
-                tx.addresses = tx.addresses.endCoolDown(address);
+                tx.addresses = tx.addresses.endCooldown(address);
             }
         }
         var renamed = new AgentlessDeviceSpec(
@@ -103,8 +108,8 @@ final class ServerImportHandler {
                 device.sameSite(),
                 device.ttl(),
                 device.presharedKey());
-        CommandHandlerResult result =
-                AgentlessDeviceHandler.admit(tx, new InternalCommand.AddDevice(null, renamed, command.sealing()), true);
+        CommandHandlerResult result = AgentlessDeviceHandler.admit(
+                tx, new InternalCommand.AddDevice(null, renamed, command.sealingGeneration()), true);
         if (!result.isRejected()) {
             Node node = Objects.requireNonNull(tx.nodes().get(device.id()));
             tx.updateNode(node.withRouting(

@@ -11,8 +11,8 @@ import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.SigningKeyVersions;
 import io.wgfabric.core.internal.command.Command.RetireSigningKey;
 import io.wgfabric.core.internal.command.Event;
+import io.wgfabric.core.internal.state.InternalCommand.ActivateSigningKey;
 import io.wgfabric.core.internal.state.InternalCommand.RotateSigningKey;
-import io.wgfabric.core.internal.state.InternalCommand.UseSigningKey;
 import io.wgfabric.protocol.internal.SigningKeyNames;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +31,7 @@ public final class SigningKeyHandler {
      * under this name.
      */
     private static String signerCertificateName(int generation) {
-        return "authority-signer-" + generation;
+        return "ca-signer-" + generation;
     }
 
     static String subject(SigningKeyType key, int generation) {
@@ -54,22 +54,22 @@ public final class SigningKeyHandler {
         if (!hasNoConflictingRotation(tx, command.key())) {
             return rejected(subject, Reason.SIGNING_KEY_OUTDATED, MessageCode.SIGNING_ROTATIONS_CONFLICT);
         }
-        if (command.sealing() != tx.sealing.generation()) {
+        if (command.sealingGeneration() != tx.sealing.generation()) {
             return rejected(subject, Reason.SEALING_OUTDATED, MessageCode.SEALING_KEY_OUTDATED);
         }
         if (!hasValidLength(command.secret()) || !hasValidLength(command.publicKey())) {
             return rejected(subject, Reason.INVALID, MessageCode.SIGNING_KEY_LENGTH_INVALID, MAX_BYTES);
         }
-        boolean isCa = command.key() == SigningKeyType.AUTHORITY;
-        Bytes cross = command.cross();
-        Bytes signer = command.signer();
+        boolean isCa = command.key() == SigningKeyType.CA;
+        Bytes cross = command.crossCertificate();
+        Bytes signer = command.signerCertificate();
         if (isCa
                 ? !hasValidLength(cross) || !hasValidLength(signer)
-                : cross != null || signer != null || command.signerOf() != 0) {
+                : cross != null || signer != null || command.signerGeneration() != 0) {
             return rejected(subject, Reason.INVALID, MessageCode.SIGNING_CERTIFICATES_INVALID);
         }
-        int signerGeneration = generationsOf(tx, SigningKeyType.CONFIG).used();
-        if (isCa && command.signerOf() != signerGeneration) {
+        int signerGeneration = generationsOf(tx, SigningKeyType.NETMAP).active();
+        if (isCa && command.signerGeneration() != signerGeneration) {
             return rejected(subject, Reason.SIGNING_KEY_OUTDATED, MessageCode.NETMAP_KEY_CHANGED_CONCURRENTLY);
         }
         if (cross != null && signer != null) {
@@ -88,16 +88,16 @@ public final class SigningKeyHandler {
                 MessageCode.SIGNING_KEY_PUBLISHED.with());
     }
 
-    static CommandHandlerResult activate(StateTransaction tx, UseSigningKey command) {
+    static CommandHandlerResult activate(StateTransaction tx, ActivateSigningKey command) {
         String subject = subject(command.key(), command.generation());
         SigningKeyVersions generations = generationsOf(tx, command.key());
-        if (command.generation() != generations.newest() || generations.used() == generations.newest()) {
+        if (command.generation() != generations.newest() || generations.active() == generations.newest()) {
             return outdated(subject, generations);
         }
-        tx.secrets = tx.secrets.minus(SigningKeyNames.keyName(command.key(), generations.used()));
-        if (command.key() == SigningKeyType.AUTHORITY) {
-            int signerGeneration = generationsOf(tx, SigningKeyType.CONFIG).used();
-            String signer = SigningKeyNames.keyName(SigningKeyType.CONFIG, signerGeneration);
+        tx.secrets = tx.secrets.minus(SigningKeyNames.keyName(command.key(), generations.active()));
+        if (command.key() == SigningKeyType.CA) {
+            int signerGeneration = generationsOf(tx, SigningKeyType.NETMAP).active();
+            String signer = SigningKeyNames.keyName(SigningKeyType.NETMAP, signerGeneration);
             tx.publicKeys = tx.publicKeys
                     .plus(signer, requirePublicKey(tx, signerCertificateName(generations.newest())))
                     .minus(signerCertificateName(generations.newest()));
@@ -113,17 +113,17 @@ public final class SigningKeyHandler {
     static CommandHandlerResult retire(StateTransaction tx, RetireSigningKey command) {
         String subject = subject(command.key(), command.generation());
         SigningKeyVersions generations = generationsOf(tx, command.key());
-        if (command.generation() != generations.oldest() || generations.oldest() == generations.used()) {
+        if (command.generation() != generations.oldest() || generations.oldest() == generations.active()) {
             return outdated(subject, generations);
         }
-        if (command.key() == SigningKeyType.AUTHORITY) {
-            replaceCa(tx, generations.used());
+        if (command.key() == SigningKeyType.CA) {
+            replaceCa(tx, generations.active());
         } else {
             tx.publicKeys = tx.publicKeys.minus(SigningKeyNames.keyName(command.key(), generations.oldest()));
         }
         // Tokens also pin the CA, so those created before the new CA was activated refer to the one being retired.
         int revokedCount =
-                command.key() == SigningKeyType.CONFIG ? 0 : TokenHandler.revokeCreatedUpTo(tx, generations.since());
+                command.key() == SigningKeyType.NETMAP ? 0 : TokenHandler.revokeCreatedUpTo(tx, generations.since());
         Message detail = revokedCount == 0
                 ? MessageCode.SIGNING_KEY_RETIRED.with()
                 : MessageCode.SIGNING_KEY_RETIRED_WITH_TOKENS.with(revokedCount);
@@ -132,7 +132,7 @@ public final class SigningKeyHandler {
 
     /** Installs the new CA certificate in the cluster state. Called when the old CA is retired. */
     private static void replaceCa(StateTransaction tx, int generation) {
-        String name = SigningKeyNames.keyName(SigningKeyType.AUTHORITY, generation);
+        String name = SigningKeyNames.keyName(SigningKeyType.CA, generation);
         tx.cluster = tx.requireCluster().withCaCertificate(requirePublicKey(tx, name));
         tx.publicKeys = tx.publicKeys.minus(name).minus(SigningKeyNames.crossCertificateName(generation));
     }
@@ -144,8 +144,8 @@ public final class SigningKeyHandler {
     private static boolean hasNoConflictingRotation(StateTransaction tx, SigningKeyType key) {
         return switch (key) {
             case TOKEN -> true;
-            case CONFIG -> generationsOf(tx, SigningKeyType.AUTHORITY).isStable();
-            case AUTHORITY -> generationsOf(tx, SigningKeyType.CONFIG).isStable();
+            case NETMAP -> generationsOf(tx, SigningKeyType.CA).isStable();
+            case CA -> generationsOf(tx, SigningKeyType.NETMAP).isStable();
         };
     }
 
@@ -165,7 +165,7 @@ public final class SigningKeyHandler {
                 subject,
                 Reason.SIGNING_KEY_OUTDATED,
                 MessageCode.SIGNING_KEY_VERSIONS_MISMATCH,
-                generations.used(),
+                generations.active(),
                 generations.oldest(),
                 generations.newest());
     }

@@ -76,7 +76,7 @@ final class StateTransaction {
         removedNodes = state.removed().nodes();
     }
 
-    FabricState toState(IdempotencyTable requests, AuditLogHashChain audit, AuditLogHashChain routineAudit) {
+    FabricState toState(IdempotencyTable requests, AuditLogHashChain audit, AuditLogHashChain nodeAudit) {
         return new FabricState(
                 revision,
                 time,
@@ -89,7 +89,7 @@ final class StateTransaction {
                 addresses,
                 requests,
                 audit,
-                routineAudit);
+                nodeAudit);
     }
 
     /** Returns the cluster-wide settings. Only the bootstrap command passes the permission check before they exist. */
@@ -132,7 +132,7 @@ final class StateTransaction {
         nodeTable = nodeTable.minus(node);
         secrets = secrets.minus(AgentlessDeviceHandler.pskSecretName(node.id()));
         for (Address address : node.addresses()) {
-            addresses = addresses.release(address, time.plus(ClusterLimits.ADDRESS_COOL_DOWN));
+            addresses = addresses.release(address, time.plus(ClusterLimits.ADDRESS_COOLDOWN));
         }
         Token token = node.token() == null ? null : tokens.get(node.token());
         if (token != null) {
@@ -142,7 +142,7 @@ final class StateTransaction {
             recordRemovedManager(node.id());
         }
         removedNodes = removedNodes.plus(new RemovedNode(node, time, cause, actor));
-        events.add(new Event.NodeLeft(node.id()));
+        events.add(new Event.NodeRemoved(node.id()));
     }
 
     static TreePSet<NodeId> joinedNodes(Token token) {

@@ -74,7 +74,7 @@ final class SubnetRouteChecker {
         boolean attached = underlayAddresses(router).anyMatch(route::contains);
         return tx.nodes().values().stream()
                 .filter(node -> !node.isPending()
-                        && !(attached && node.routing().offered().contains(route)))
+                        && !(attached && node.routing().advertised().contains(route)))
                 .filter(node -> underlayAddresses(node).anyMatch(route::contains))
                 .findFirst()
                 .map(node -> MessageCode.DESTINATION_UNDERLAY.with(node.name()))

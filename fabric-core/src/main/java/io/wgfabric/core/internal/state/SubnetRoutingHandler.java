@@ -16,9 +16,9 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.internal.command.Command.ApproveRoutes;
 import io.wgfabric.core.internal.command.Command.SetHub;
-import io.wgfabric.core.internal.command.Command.SetMeshPolicy;
+import io.wgfabric.core.internal.command.Command.SetMeshSettings;
 import io.wgfabric.core.internal.command.Event;
-import io.wgfabric.core.internal.state.InternalCommand.OfferRoutes;
+import io.wgfabric.core.internal.state.InternalCommand.AdvertiseRoutes;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,25 +30,25 @@ final class SubnetRoutingHandler {
 
     private SubnetRoutingHandler() {}
 
-    static CommandHandlerResult setMeshSettings(StateTransaction tx, SetMeshPolicy command) {
+    static CommandHandlerResult setMeshSettings(StateTransaction tx, SetMeshSettings command) {
         Cluster cluster = tx.requireCluster();
-        boolean hubTopology = command.policy().topology() == Topology.HUB;
+        boolean hubTopology = command.settings().topology() == Topology.HUB;
         if (hubTopology && tx.nodes().values().stream().noneMatch(SubnetRoutingHandler::isHub)) {
             return rejected("mesh", Reason.INVALID, MessageCode.TOPOLOGY_NEEDS_HUB);
         }
         if (!hubTopology && TenantIsolationHandler.hasAnyTenant(cluster)) {
             return rejected("mesh", Reason.INVALID, MessageCode.TOPOLOGY_CANNOT_ISOLATE_TENANTS);
         }
-        tx.cluster = cluster.withMeshSettings(command.policy());
-        tx.events.add(new Event.MeshPolicySet(command.policy()));
-        Duration every = command.policy().rotateEvery();
+        tx.cluster = cluster.withMeshSettings(command.settings());
+        tx.events.add(new Event.MeshSettingsSet(command.settings()));
+        Duration every = command.settings().rotateEvery();
         Object schedule = every == null
                 ? MessageCode.ROTATION_ON_DEMAND.with()
                 : MessageCode.ROTATION_EVERY.with(every.toSeconds());
         return accepted(
                 "mesh",
                 MessageCode.MESH_SETTINGS_SET,
-                command.policy().topology().text(),
+                command.settings().topology().text(),
                 schedule);
     }
 
@@ -90,7 +90,7 @@ final class SubnetRoutingHandler {
      */
     private static boolean consentsToHubRole(StateTransaction tx, Node node, NodeRoutingConfig routing) {
         return node.isManager()
-                || pools(tx).stream().anyMatch(pool -> routing.offered().contains(pool));
+                || pools(tx).stream().anyMatch(pool -> routing.advertised().contains(pool));
     }
 
     private static List<Prefix> pools(StateTransaction tx) {
@@ -112,30 +112,30 @@ final class SubnetRoutingHandler {
         return node.isActive() && node.isHub();
     }
 
-    static CommandHandlerResult advertise(StateTransaction tx, OfferRoutes command) {
+    static CommandHandlerResult advertise(StateTransaction tx, AdvertiseRoutes command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
             return NodeCommandHandler.nodeNotFound(command.node());
         }
-        Message error = validateRoutes(tx, command.networks());
+        Message error = validateRoutes(tx, command.routes());
         if (error != null) {
             return rejected(node.id(), Reason.INVALID, error);
         }
-        for (Prefix network : command.networks()) {
-            if (!node.routing().offered().contains(network) && !pools(tx).contains(network)) {
+        for (Prefix network : command.routes()) {
+            if (!node.routing().advertised().contains(network) && !pools(tx).contains(network)) {
                 CommandHandlerResult rejection = SubnetRouteChecker.checkRange(tx, node, network);
                 if (rejection != null) {
                     return rejection;
                 }
             }
         }
-        NodeRoutingConfig routing = node.routing().withAdvertised(command.networks());
+        NodeRoutingConfig routing = node.routing().withAdvertised(command.routes());
         boolean withdrewConsent = consentsToHubRole(tx, node, node.routing()) && !consentsToHubRole(tx, node, routing);
         if (withdrewConsent && isLastHub(tx, node)) {
             return lastHubRejection(node);
         }
         tx.updateNode(node.withRouting(withdrewConsent ? routing.withHub(false) : routing));
-        return accepted(node.id(), MessageCode.ROUTES_ADVERTISED, command.networks());
+        return accepted(node.id(), MessageCode.ROUTES_ADVERTISED, command.routes());
     }
 
     private static @Nullable Message validateRoutes(StateTransaction tx, List<Prefix> networks) {
@@ -171,33 +171,33 @@ final class SubnetRoutingHandler {
         if (node == null) {
             return NodeCommandHandler.nodeNotFound(command.node());
         }
-        if (new TreeSet<>(command.networks()).size() < command.networks().size()) {
+        if (new TreeSet<>(command.routes()).size() < command.routes().size()) {
             return rejected(node.id(), Reason.INVALID, MessageCode.ROUTE_DUPLICATED);
         }
         if (node.isDevice()) {
             // A device cannot advertise routes, so the operator's approval also advertises them.
-            Message error = command.networks().stream().anyMatch(network -> network.length() == 0)
+            Message error = command.routes().stream().anyMatch(network -> network.length() == 0)
                     ? MessageCode.DEVICE_AS_EXIT_NODE.with()
-                    : validateRoutes(tx, command.networks());
+                    : validateRoutes(tx, command.routes());
             if (error != null) {
                 return rejected(node.id(), Reason.INVALID, error);
             }
-            node = node.withRouting(node.routing().withAdvertised(command.networks()));
+            node = node.withRouting(node.routing().withAdvertised(command.routes()));
         }
         List<Prefix> standby = new ArrayList<>();
-        for (Prefix network : command.networks()) {
+        for (Prefix network : command.routes()) {
             if (pools(tx).contains(network)) {
                 return rejected(
                         node.id(), Reason.INVALID, MessageCode.ROUTE_IS_POOL, network, node.name(), node.name());
             }
-            if (!node.routing().offered().contains(network)) {
+            if (!node.routing().advertised().contains(network)) {
                 return rejected(
                         node.id(),
                         Reason.INVALID,
                         MessageCode.ROUTE_NOT_ADVERTISED,
                         node.name(),
                         network,
-                        node.routing().offered());
+                        node.routing().advertised());
             }
             if (network.length() == 0 || node.routing().approved().contains(network)) {
                 // Multiple exit nodes are allowed, because each node selects its own.
@@ -219,12 +219,12 @@ final class SubnetRoutingHandler {
                 }
             }
         }
-        NodeRoutingConfig routing = node.routing().withApproved(command.networks());
+        NodeRoutingConfig routing = node.routing().withApproved(command.routes());
         for (Prefix network : standby) {
             routing = routing.withActiveRoute(network, false);
         }
         tx.updateNode(node.withRouting(routing));
-        return accepted(node.id(), MessageCode.ROUTES_APPROVED, command.networks());
+        return accepted(node.id(), MessageCode.ROUTES_APPROVED, command.routes());
     }
 
     private static @Nullable Message checkOverlap(Prefix network, Node other) {
@@ -246,13 +246,14 @@ final class SubnetRoutingHandler {
                             && node.routing().approved().contains(network)
                             && !node.routing().activeRoutes().contains(network))
                     .findFirst()
-                    .ifPresent(standby -> activateRouter(tx, new InternalCommand.UseRouter(standby.id(), network)));
+                    .ifPresent(
+                            standby -> activateRouter(tx, new InternalCommand.ActivateRouter(standby.id(), network)));
         }
     }
 
-    static CommandHandlerResult activateRouter(StateTransaction tx, InternalCommand.UseRouter command) {
+    static CommandHandlerResult activateRouter(StateTransaction tx, InternalCommand.ActivateRouter command) {
         Node node = tx.nodes().get(command.node());
-        Prefix network = command.network();
+        Prefix network = command.route();
         if (node == null
                 || !node.isActive()
                 || network.length() == 0

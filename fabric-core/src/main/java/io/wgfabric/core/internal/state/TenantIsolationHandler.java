@@ -51,7 +51,7 @@ public final class TenantIsolationHandler {
             MeshSettings hubSettings =
                     new MeshSettings(Topology.HUB, cluster.meshSettings().rotateEvery());
             tx.cluster = cluster.withMeshSettings(hubSettings);
-            tx.events.add(new Event.MeshPolicySet(hubSettings));
+            tx.events.add(new Event.MeshSettingsSet(hubSettings));
         }
         List<AccessRule> rules = new ArrayList<>(rules(cluster));
         if (rules.contains(tenantRule(tag))) {

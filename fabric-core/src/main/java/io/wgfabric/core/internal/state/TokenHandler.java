@@ -79,7 +79,7 @@ final class TokenHandler {
                         command.ephemeral(),
                         null,
                         TreePSet.empty(),
-                        command.approval(),
+                        command.needsApproval(),
                         command.grace(),
                         name));
         tx.events.add(new Event.TokenCreated(command.token()));
@@ -87,7 +87,7 @@ final class TokenHandler {
                 command.role().text(),
                 command.uses() == 0 ? MessageCode.UNLIMITED : command.uses(),
                 expires,
-                command.approval() == null ? "" : MessageCode.SUFFIX_APPROVAL_REQUIRED.with());
+                command.needsApproval() ? MessageCode.SUFFIX_APPROVAL_REQUIRED.with() : "");
         return name == null
                 ? accepted(command.token(), detail)
                 : accepted(command.token(), MessageCode.TOKEN_CREATED_FOR_NAME, detail, name);
@@ -123,7 +123,7 @@ final class TokenHandler {
         if (tagError != null) {
             return tagError;
         }
-        if (command.approval() != null && command.role() == NodeRole.MGMT) {
+        if (command.needsApproval() && command.role() == NodeRole.MGMT) {
             return MessageCode.MANAGER_TOKEN_WITH_APPROVAL.with();
         }
         if (command.ephemeral() && command.role() == NodeRole.DEVICE) {

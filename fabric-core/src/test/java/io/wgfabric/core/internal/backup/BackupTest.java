@@ -55,7 +55,7 @@ class BackupTest {
         assertEquals(StateCodec.digest(state), backup.header().digest());
         assertEquals(state.revision(), backup.header().revision());
         assertEquals(1, backup.header().epoch());
-        assertEquals(NOW, backup.header().taken());
+        assertEquals(NOW, backup.header().created());
     }
 
     @Test

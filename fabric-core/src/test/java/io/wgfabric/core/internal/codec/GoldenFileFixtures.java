@@ -36,8 +36,8 @@ import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
-import io.wgfabric.api.security.AccessLevel;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.command.AgentlessDeviceSpec;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
@@ -84,7 +84,7 @@ public final class GoldenFileFixtures {
             "fabric",
             List.of("openid"),
             "groups",
-            Map.of("network", AccessLevel.ADMIN),
+            Map.of("network", OperatorRole.ADMIN),
             Duration.ofMinutes(5),
             "PEM",
             IdentityProvider.ClientAuthMethod.CLIENT_SECRET_BASIC,
@@ -94,10 +94,11 @@ public final class GoldenFileFixtures {
             "fabric",
             List.of("openid", "profile"),
             "groups",
-            new TreeMap<>(Map.of("network", AccessLevel.ADMIN)),
+            new TreeMap<>(Map.of("network", OperatorRole.ADMIN)),
             Duration.ofMinutes(5));
 
-    public static final Operator OPERATOR = new Operator(OperatorId.of(7), "admin", AccessLevel.ADMIN, bytes(32, 0x51));
+    public static final Operator OPERATOR =
+            new Operator(OperatorId.of(7), "admin", OperatorRole.ADMIN, bytes(32, 0x51));
     public static final NodePublicKeys KEYS = new NodePublicKeys(key(1), key(2));
     public static final NodeEndpoints ENDPOINTS =
             new NodeEndpoints(List.of(Address.parse("192.0.2.1"), Address.parse("2001:db8::1")), 51820, 51821);
@@ -158,7 +159,7 @@ public final class GoldenFileFixtures {
     /** Returns sample commands, keyed by golden file name. A name is the type tag plus a variant suffix. */
     static Map<String, Command> commands() {
         SortedMap<String, Bytes> secrets = new TreeMap<>();
-        secrets.put("authority-key", bytes(40, 0x61));
+        secrets.put("ca-key", bytes(40, 0x61));
         secrets.put("token-key", bytes(41, 0x62));
         SortedMap<String, Bytes> publicKeys = new TreeMap<>();
         publicKeys.put("token-key", bytes(44, 0x63));
@@ -197,7 +198,7 @@ public final class GoldenFileFixtures {
                         new TreeSet<>(),
                         null,
                         false,
-                        null,
+                        false,
                         null,
                         new NodeName("db-1")));
         commands.put("revoke-token-1", new Command.RevokeToken(TOKEN, true));
@@ -220,9 +221,9 @@ public final class GoldenFileFixtures {
         commands.put("publish-key-1", new InternalCommand.PublishKey(NODE, InterfaceSlot.SPARE, key(3)));
         commands.put("advance-rotation-1", new InternalCommand.AdvanceRotation(NODE, KeyRotation.Phase.MOVE_OUT, true));
         commands.put(
-                "record-refusal-1",
-                new InternalCommand.RecordRefusal("join", CommandRejection.Reason.TOKEN_MALFORMED, 1234));
-        commands.put("raise-level-1", new InternalCommand.RaiseLevel(2));
+                "record-rejection-1",
+                new InternalCommand.RecordRejection("join", CommandRejection.Reason.TOKEN_MALFORMED, 1234));
+        commands.put("raise-feature-level-1", new InternalCommand.RaiseFeatureLevel(2));
         commands.put("recover-cluster-1", new InternalCommand.RecoverCluster(2, NODE, "two disks died"));
         commands.put(
                 "rotate-sealing-key-1",
@@ -238,9 +239,9 @@ public final class GoldenFileFixtures {
                 "rotate-signing-key-1",
                 new RotateSigningKey(SigningKeyType.TOKEN, 2, 1, bytes(60, 0x68), bytes(44, 0x69)));
         commands.put(
-                "rotate-signing-key-1-authority",
+                "rotate-signing-key-1-ca",
                 new RotateSigningKey(
-                        SigningKeyType.AUTHORITY,
+                        SigningKeyType.CA,
                         2,
                         1,
                         bytes(60, 0x68),
@@ -248,20 +249,22 @@ public final class GoldenFileFixtures {
                         bytes(60, 0x6a),
                         bytes(60, 0x6b),
                         1));
-        commands.put("use-signing-key-1", new InternalCommand.UseSigningKey(SigningKeyType.CONFIG, 2));
-        commands.put("retire-signing-key-1", new Command.RetireSigningKey(SigningKeyType.CONFIG, 1));
+        commands.put("activate-signing-key-1", new InternalCommand.ActivateSigningKey(SigningKeyType.NETMAP, 2));
+        commands.put("retire-signing-key-1", new Command.RetireSigningKey(SigningKeyType.NETMAP, 1));
         commands.put("revoke-operator-1", new Command.RevokeOperator(OPERATOR.id()));
         commands.put("approve-node-1", new Command.ApproveNode(NODE));
         commands.put(
-                "set-mesh-policy-1", new Command.SetMeshPolicy(new MeshSettings(Topology.HUB, Duration.ofDays(30))));
-        commands.put("set-mesh-policy-1-nulls", new Command.SetMeshPolicy(MeshSettings.DEFAULT));
+                "set-mesh-settings-1",
+                new Command.SetMeshSettings(new MeshSettings(Topology.HUB, Duration.ofDays(30))));
+        commands.put("set-mesh-settings-1-nulls", new Command.SetMeshSettings(MeshSettings.DEFAULT));
         commands.put("set-preshared-keys-1", new InternalCommand.SetPresharedKeys(2, 1, bytes(61, 0x6c)));
         commands.put("set-preshared-keys-1-nulls", new InternalCommand.SetPresharedKeys(2, 0, null));
         commands.put("set-ipv6-1", new InternalCommand.SetIpv6(NODE, false));
         commands.put("set-hub-1", new Command.SetHub(NODE, true));
         commands.put(
-                "offer-routes-1",
-                new InternalCommand.OfferRoutes(NODE, List.of(Prefix.parse("192.168.7.0/24"), Prefix.parse("::/0"))));
+                "advertise-routes-1",
+                new InternalCommand.AdvertiseRoutes(
+                        NODE, List.of(Prefix.parse("192.168.7.0/24"), Prefix.parse("::/0"))));
         commands.put("approve-routes-1", new Command.ApproveRoutes(NODE, List.of(Prefix.parse("192.168.7.0/24"))));
         commands.put("end-quarantine-1", new InternalCommand.EndQuarantine(NODE, LATER));
         commands.put("set-time-1", new Command.SetTime());
@@ -283,7 +286,7 @@ public final class GoldenFileFixtures {
                                 new DnsRecord(new DnsName("info"), "\"a=1\" \"b=2\"")),
                         List.of(new DnsName("*.old"))));
         commands.put("change-dns-1-nulls", new Command.ChangeDns(null, List.of(), List.of()));
-        commands.put("set-upstream-1", new Command.SetUpstream(UPSTREAM));
+        commands.put("set-dns-upstream-1", new Command.SetDnsUpstream(UPSTREAM));
         Prefix site = Prefix.parse("192.168.7.0/24");
         Bytes sealedKey = Bytes.parseHex("0102");
         AgentlessDeviceSpec device = new AgentlessDeviceSpec(
@@ -298,7 +301,7 @@ public final class GoldenFileFixtures {
                 sealedKey);
 
         commands.put("approve-routes-1-same-site", new Command.ApproveRoutes(device.id(), List.of(site), true));
-        commands.put("use-router-1", new InternalCommand.UseRouter(device.id(), site));
+        commands.put("activate-router-1", new InternalCommand.ActivateRouter(device.id(), site));
         List<Prefix> pools = List.of(Prefix.parse("10.8.0.0/24"));
         commands.put(
                 "set-gateways-1",
@@ -350,7 +353,7 @@ public final class GoldenFileFixtures {
     }
 
     static CommandEnvelope envelopeWithUser() {
-        Actor.User user = new Actor.User(PROVIDER.issuer(), "248289761001", "alice", AccessLevel.ADMIN);
+        Actor.User user = new Actor.User(PROVIDER.issuer(), "248289761001", "alice", OperatorRole.ADMIN);
         return new CommandEnvelope(
                 TIME,
                 LATER,
@@ -369,9 +372,9 @@ public final class GoldenFileFixtures {
                 new Event.TokenRevoked(TOKEN),
                 new Event.NodeJoined(NODE),
                 new Event.NodeChanged(NODE),
-                new Event.NodeLeft(NODE),
-                new Event.RefusalRecorded(),
-                new Event.LevelRaised(2),
+                new Event.NodeRemoved(NODE),
+                new Event.RejectionRecorded(),
+                new Event.FeatureLevelRaised(2),
                 new Event.ClusterRecovered(2),
                 new Event.SealingKeyRotated(2),
                 new Event.PoolAdded(Prefix.parse("10.81.0.0/16")),
@@ -380,8 +383,8 @@ public final class GoldenFileFixtures {
                 new Event.AddressReleased(Address.parse("10.80.0.5")),
                 new Event.OperatorCreated(OPERATOR.id()),
                 new Event.OperatorRevoked(OPERATOR.id()),
-                new Event.SigningKeyChanged(SigningKeyType.CONFIG, new SigningKeyVersions(1, 2, 2, TIME)),
-                new Event.MeshPolicySet(new MeshSettings(Topology.HUB, Duration.ofDays(30))),
+                new Event.SigningKeyChanged(SigningKeyType.NETMAP, new SigningKeyVersions(1, 2, 2, TIME)),
+                new Event.MeshSettingsSet(new MeshSettings(Topology.HUB, Duration.ofDays(30))),
                 new Event.PresharedKeysSet(new PresharedKeyState(2, true)),
                 new Event.TimeSet(LATER, TIME, List.of(NODE)),
                 new Event.PolicySet(3),
@@ -407,7 +410,7 @@ public final class GoldenFileFixtures {
         Map<String, Netmap> netmaps = new TreeMap<>();
         netmaps.put("netmap-1", netmap());
         netmaps.put("netmap-1-signer", netmapAfterSignerRotation());
-        netmaps.put("netmap-1-authorities", netmapWithTwoCas());
+        netmaps.put("netmap-1-trust-bundle", netmapWithTwoCas());
         netmaps.put("netmap-1-hubs", hubNetmap(null));
         netmaps.put("netmap-1-rules", policyNetmap(null));
         FilterRule toNode = new FilterRule(List.of(Prefix.parse("10.80.0.2/32")), null, null);
@@ -441,7 +444,7 @@ public final class GoldenFileFixtures {
                         1420,
                         POOLS,
                         List.of(device),
-                        null,
+                        1,
                         null,
                         null,
                         null,
@@ -470,7 +473,7 @@ public final class GoldenFileFixtures {
 
     /** Returns a sample netmap with the given revision, members and topology. Members must be sorted by ID. */
     private static Netmap netmapAt(long revision, List<Member> members, @Nullable Topology topology) {
-        return new Netmap(CLUSTER, 2, new Revision(revision), 1420, POOLS, members, null, null, topology, null);
+        return new Netmap(CLUSTER, 2, new Revision(revision), 1420, POOLS, members, 1, null, topology, null);
     }
 
     private static Netmap netmapAfterSignerRotation() {
@@ -480,7 +483,7 @@ public final class GoldenFileFixtures {
     private static Netmap netmapWithTwoCas() {
         List<CaCertificate> cas = List.of(
                 new CaCertificate(2, bytes(60, 0x6a), bytes(60, 0x6b)), new CaCertificate(1, bytes(60, 0x6c), null));
-        return new Netmap(CLUSTER, 2, REVISION, 1420, POOLS, netmap().members(), null, cas, null, null);
+        return new Netmap(CLUSTER, 2, REVISION, 1420, POOLS, netmap().members(), 1, cas, null, null);
     }
 
     /**
@@ -490,10 +493,10 @@ public final class GoldenFileFixtures {
     private static Netmap policyNetmap(Netmap.@Nullable SpokeConfig spoke) {
         List<Member> members = List.of(peer(null, null, new TreeSet<>(List.of("web"))));
         if (spoke != null) {
-            return new Netmap(CLUSTER, 2, REVISION, 1420, POOLS, members, null, null, Topology.HUB, spoke);
+            return new Netmap(CLUSTER, 2, REVISION, 1420, POOLS, members, 1, null, Topology.HUB, spoke);
         }
         List<AccessRule> rules = POLICY.expandedRules();
-        return new Netmap(CLUSTER, 2, REVISION, 1420, POOLS, members, null, null, null, null, rules, DNS, null, 1);
+        return new Netmap(CLUSTER, 2, REVISION, 1420, POOLS, members, 1, null, null, null, rules, DNS, null, 1);
     }
 
     /**
@@ -502,7 +505,7 @@ public final class GoldenFileFixtures {
      */
     private static Netmap hubNetmap(Netmap.@Nullable SpokeConfig spoke) {
         Member hub = peer(true, List.of(Prefix.parse("192.168.7.0/24"), Prefix.parse("0.0.0.0/0")), null);
-        return new Netmap(CLUSTER, 2, REVISION, 1420, POOLS, List.of(hub), null, null, Topology.HUB, spoke);
+        return new Netmap(CLUSTER, 2, REVISION, 1420, POOLS, List.of(hub), 1, null, Topology.HUB, spoke);
     }
 
     private static Member peer(@Nullable Boolean hub, @Nullable List<Prefix> routes, @Nullable SortedSet<String> tags) {

@@ -146,7 +146,7 @@ class JsonRecordCodecTest {
                 "{\"pairs\":[null]}",
                 "{\"pairs\":{}}",
                 "{\"pairs\":[{\"generation\":2147483648}]}",
-                "{\"pairs\":[{\"generation\":1,\"own\":\"no key\"}]}"
+                "{\"pairs\":[{\"generation\":1,\"ownKey\":\"no key\"}]}"
             })
     void rejectsMalformedList(String json) {
         assertThrows(JacksonException.class, () -> JsonRecordCodec.read(json, PresharedKeyRequest.class));

@@ -43,7 +43,7 @@ record FuzzCorpus(
         Bytes request,
         Bytes certificate,
         Bytes signerCertificate,
-        Bytes authority,
+        Bytes caCertificate,
         Bytes netmap,
         Bytes delta) {
     /** The creation time of all corpus entries. */

@@ -79,7 +79,7 @@ final class FuzzTargets {
     private static final Path GOLDEN = Path.of("src/test/resources/golden");
 
     private final FuzzCorpus corpus = FuzzCorpus.read();
-    private final X509Certificate ca = Certificates.decode(corpus.authority());
+    private final X509Certificate ca = Certificates.decode(corpus.caCertificate());
     private final FabricState state = state();
 
     static List<FuzzTarget> all() {
@@ -100,7 +100,7 @@ final class FuzzTargets {
                         List.of(
                                 corpus.certificate().toArray(),
                                 corpus.signerCertificate().toArray(),
-                                corpus.authority().toArray()),
+                                corpus.caCertificate().toArray()),
                         der,
                         targets::acceptsCertificate),
                 new FuzzTarget("netmap", List.of(corpus.netmap().toArray()), jose, targets.netmapParser()),
@@ -267,7 +267,7 @@ final class FuzzTargets {
                 FuzzCorpus.CLUSTER,
                 JoinResponse.NewNode.of(state.find(NodeId.of(3)).orElseThrow()),
                 corpus.certificate(),
-                List.of(new CaCertificate(2, corpus.authority(), corpus.authority())),
+                List.of(new CaCertificate(2, corpus.caCertificate(), corpus.caCertificate())),
                 "netmap",
                 null,
                 Bytes.of(new byte[32]),
@@ -330,7 +330,7 @@ final class FuzzTargets {
                 new Command.ReleaseNode(NodeId.of(4)),
                 new Command.RotateNodeKey(NodeId.of(1)),
                 new InternalCommand.PublishKey(NodeId.of(3), InterfaceSlot.SPARE, TestStateMachine.key(77)),
-                new InternalCommand.RecordRefusal("join", CommandRejection.Reason.TOKEN_MALFORMED, 3),
+                new InternalCommand.RecordRejection("join", CommandRejection.Reason.TOKEN_MALFORMED, 3),
                 new InternalCommand.RecoverCluster(2, NodeId.of(1), "two disks died"));
         for (Command command : commands) {
             boolean join = command instanceof InternalCommand.JoinNode;

@@ -43,7 +43,7 @@ class KeyRotationSchedulerTest {
             commands.join(token, node).orThrow();
             presence.recordHeartbeat(NodeId.of(node), new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0));
         }
-        commands.commit(new Command.SetMeshPolicy(new MeshSettings(Topology.MESH, MONTH)));
+        commands.commit(new Command.SetMeshSettings(new MeshSettings(Topology.MESH, MONTH)));
     }
 
     private List<NodeId> due(Instant now) {
@@ -108,7 +108,7 @@ class KeyRotationSchedulerTest {
     /** Verifies that a new PSK version makes a key rotation due immediately. Any retry delay is ignored. */
     @Test
     void newPskGenerationMakesKeysDueImmediately() {
-        commands.commit(new Command.SetMeshPolicy(MeshSettings.DEFAULT));
+        commands.commit(new Command.SetMeshSettings(MeshSettings.DEFAULT));
         scheduler.recordAttempt(new ReplicatedStateView(commands.state), NodeId.of(NODES), commands.now);
         commands.commit(new InternalCommand.SetPresharedKeys(1, 1, Bytes.of(new byte[61])));
         List<NodeId> due = due(commands.now);
@@ -122,7 +122,7 @@ class KeyRotationSchedulerTest {
 
     @Test
     void selectsNothingWithoutRotationInterval() {
-        commands.commit(new Command.SetMeshPolicy(MeshSettings.DEFAULT));
+        commands.commit(new Command.SetMeshSettings(MeshSettings.DEFAULT));
         assertEquals(List.of(), due(commands.now.plus(Duration.ofDays(3650))));
     }
 }

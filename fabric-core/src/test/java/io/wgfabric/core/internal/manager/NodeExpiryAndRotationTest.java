@@ -92,7 +92,7 @@ class NodeExpiryAndRotationTest {
     private void joinEphemeral(@Nullable Duration grace) {
         TokenId token = TokenId.of(1);
         submit(new InternalCommand.CreateToken(
-                token, NodeRole.PEER, null, Duration.ofDays(1), 0, new TreeSet<>(), null, true, null, grace, null));
+                token, NodeRole.PEER, null, Duration.ofDays(1), 0, new TreeSet<>(), null, true, false, grace, null));
         submit(
                 new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"),
                 TestStateMachine.joinNode(token, 1, NodeRole.PEER));
@@ -244,7 +244,7 @@ class NodeExpiryAndRotationTest {
         });
         LeaderControlLoop slowController = new LeaderControlLoop(slowFabric, log(), presence, clock);
         slowController.tick();
-        submit(new InternalCommand.RecordRefusal("test", CommandRejection.Reason.INVALID, 1));
+        submit(new InternalCommand.RecordRejection("test", CommandRejection.Reason.INVALID, 1));
         slowController.tick();
         assertEquals(1, submissions.size());
 

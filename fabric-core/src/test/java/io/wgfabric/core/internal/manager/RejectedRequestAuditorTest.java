@@ -28,8 +28,8 @@ class RejectedRequestAuditorTest {
 
     private List<AuditEntry> flushAndReadEntries() {
         aggregator.flush(embedded.fabric(), "m1");
-        return embedded.fabric().view().routineAudit().stream()
-                .filter(entry -> entry.action().equals("record-refusal"))
+        return embedded.fabric().view().nodeAudit().stream()
+                .filter(entry -> entry.action().equals("record-rejection"))
                 .toList();
     }
 
@@ -41,7 +41,7 @@ class RejectedRequestAuditorTest {
         List<AuditEntry> entries = flushAndReadEntries();
 
         assertEquals(1, entries.size());
-        assertEquals("192.0.2.7", entries.get(0).actor().from());
+        assertEquals("192.0.2.7", entries.get(0).actor().remoteAddress());
         assertEquals("rejected 1000 times: token-expired", entries.get(0).detail());
         assertEquals(0, aggregator.pendingCount());
     }

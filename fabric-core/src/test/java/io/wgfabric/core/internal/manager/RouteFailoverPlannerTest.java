@@ -68,7 +68,7 @@ class RouteFailoverPlannerTest {
         for (int number = 1; number <= 2; number++) {
             NodeId node = NodeId.of(number);
             submit(TestStateMachine.joinNode(TokenId.of(1), number, NodeRole.PEER));
-            submit(new InternalCommand.OfferRoutes(node, List.of(POOL, SITE)));
+            submit(new InternalCommand.AdvertiseRoutes(node, List.of(POOL, SITE)));
             submit(new Command.SetHub(node, true));
             submit(new Command.ApproveRoutes(node, List.of(SITE), true));
         }
@@ -138,7 +138,7 @@ class RouteFailoverPlannerTest {
     private List<HeartbeatResponse.DeviceEndpoint> devicesToReconnect(boolean hasLeader) {
         RouteFailoverPlanner planner = new RouteFailoverPlanner(fabric.view(), presence);
         return Objects.requireNonNull(planner.monitoringFor(node(SECOND), hasLeader))
-                .calls();
+                .devicesToContact();
     }
 
     @Test
@@ -239,9 +239,9 @@ class RouteFailoverPlannerTest {
         NodeId third = NodeId.of(3);
         submit(new TestStateMachine().createToken(2, NodeRole.PEER, 1));
         submit(TestStateMachine.joinNode(TokenId.of(2), 3, NodeRole.PEER));
-        submit(new InternalCommand.OfferRoutes(third, List.of(POOL)));
+        submit(new InternalCommand.AdvertiseRoutes(third, List.of(POOL)));
         submit(new Command.SetHub(third, true));
-        submit(new Command.SetMeshPolicy(new MeshSettings(Topology.HUB, null)));
+        submit(new Command.SetMeshSettings(new MeshSettings(Topology.HUB, null)));
         advance(5, FIRST, SECOND, third);
         advance(30, FIRST, SECOND);
         assertEquals(

@@ -49,7 +49,7 @@ class SigningKeyControllerTest {
     }
 
     private void rotate(SigningKeyType key) {
-        boolean isCa = key == SigningKeyType.AUTHORITY;
+        boolean isCa = key == SigningKeyType.CA;
         submit(new RotateSigningKey(key, 2, 1, ANY, ANY, isCa ? ANY : null, isCa ? ANY : null, isCa ? 1 : 0));
     }
 
@@ -62,7 +62,7 @@ class SigningKeyControllerTest {
 
     @Test
     void activatesNewKeyAfterDelay() {
-        for (SigningKeyType key : new SigningKeyType[] {SigningKeyType.TOKEN, SigningKeyType.AUTHORITY}) {
+        for (SigningKeyType key : new SigningKeyType[] {SigningKeyType.TOKEN, SigningKeyType.CA}) {
             rotate(key);
             expectAfter(SigningKeyController.KEY_ACTIVATION_DELAY.minus(ONE_MILLI), key, 1, 1, 2);
             expectAfter(ONE_MILLI, key, 1, 2, 2);
@@ -71,19 +71,19 @@ class SigningKeyControllerTest {
 
     @Test
     void retiresOldNetmapKeyAfterOverlap() {
-        rotate(SigningKeyType.CONFIG);
-        expectAfter(SigningKeyController.KEY_ACTIVATION_DELAY, SigningKeyType.CONFIG, 1, 2, 2);
-        expectAfter(SigningKeyController.NETMAP_KEY_OVERLAP.minus(ONE_MILLI), SigningKeyType.CONFIG, 1, 2, 2);
-        expectAfter(ONE_MILLI, SigningKeyType.CONFIG, 2, 2, 2);
+        rotate(SigningKeyType.NETMAP);
+        expectAfter(SigningKeyController.KEY_ACTIVATION_DELAY, SigningKeyType.NETMAP, 1, 2, 2);
+        expectAfter(SigningKeyController.NETMAP_KEY_OVERLAP.minus(ONE_MILLI), SigningKeyType.NETMAP, 1, 2, 2);
+        expectAfter(ONE_MILLI, SigningKeyType.NETMAP, 2, 2, 2);
     }
 
     @Test
     void retiresOldCaOnceItsCertificatesCannotBeRenewed() {
-        rotate(SigningKeyType.AUTHORITY);
-        expectAfter(SigningKeyController.KEY_ACTIVATION_DELAY, SigningKeyType.AUTHORITY, 1, 2, 2);
+        rotate(SigningKeyType.CA);
+        expectAfter(SigningKeyController.KEY_ACTIVATION_DELAY, SigningKeyType.CA, 1, 2, 2);
         assertEquals(Duration.ofDays(37), SigningKeyController.CA_OVERLAP);
-        expectAfter(SigningKeyController.CA_OVERLAP.minus(ONE_MILLI), SigningKeyType.AUTHORITY, 1, 2, 2);
-        expectAfter(ONE_MILLI, SigningKeyType.AUTHORITY, 2, 2, 2);
+        expectAfter(SigningKeyController.CA_OVERLAP.minus(ONE_MILLI), SigningKeyType.CA, 1, 2, 2);
+        expectAfter(ONE_MILLI, SigningKeyType.CA, 2, 2, 2);
     }
 
     @Test
@@ -91,15 +91,15 @@ class SigningKeyControllerTest {
         Duration lifetime = Duration.ofDays(300);
         submit(new InternalCommand.CreateToken(
                 TokenId.of(1), NodeRole.PEER, null, lifetime, 0, new TreeSet<>(), null, false));
-        for (SigningKeyType key : new SigningKeyType[] {SigningKeyType.TOKEN, SigningKeyType.AUTHORITY}) {
+        for (SigningKeyType key : new SigningKeyType[] {SigningKeyType.TOKEN, SigningKeyType.CA}) {
             rotate(key);
         }
         now = now.plus(SigningKeyController.KEY_ACTIVATION_DELAY);
         controller.tick();
         now = now.plus(SigningKeyController.CA_OVERLAP);
         expectAfter(Duration.ZERO, SigningKeyType.TOKEN, 1, 2, 2);
-        expectAfter(Duration.ZERO, SigningKeyType.AUTHORITY, 1, 2, 2);
+        expectAfter(Duration.ZERO, SigningKeyType.CA, 1, 2, 2);
         expectAfter(lifetime, SigningKeyType.TOKEN, 2, 2, 2);
-        expectAfter(Duration.ZERO, SigningKeyType.AUTHORITY, 2, 2, 2);
+        expectAfter(Duration.ZERO, SigningKeyType.CA, 2, 2, 2);
     }
 }

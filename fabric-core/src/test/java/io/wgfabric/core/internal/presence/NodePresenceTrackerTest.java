@@ -75,8 +75,8 @@ class NodePresenceTrackerTest {
         presence.gossip(ReplicatedLogStub.create(datagram -> sent[0] = datagram));
         other.onGossip("m1", sent[0]);
         assertEquals(now.minusSeconds(2), other.last(NODE).orElseThrow().at());
-        assertEquals(new Revision(7), other.last(NODE).orElseThrow().heartbeat().settled());
-        assertEquals("192.0.2.7", other.last(NODE).orElseThrow().from());
+        assertEquals(new Revision(7), other.last(NODE).orElseThrow().heartbeat().converged());
+        assertEquals("192.0.2.7", other.last(NODE).orElseThrow().remoteAddress());
     }
 
     @Test
@@ -88,7 +88,7 @@ class NodePresenceTrackerTest {
         presence.gossip(ReplicatedLogStub.create(datagram -> sent[0] = datagram));
         other.recordHeartbeat(NODE, heartbeat(2));
         other.onGossip("m1", sent[0]);
-        assertEquals(new Revision(2), other.last(NODE).orElseThrow().heartbeat().settled());
+        assertEquals(new Revision(2), other.last(NODE).orElseThrow().heartbeat().converged());
     }
 
     @Test
@@ -120,7 +120,7 @@ class NodePresenceTrackerTest {
             assertTrue(now.isBefore(disconnectedAt.plusSeconds(15)), "node must be offline within 15 s");
         }
         assertEquals(Status.OFFLINE, presence.status(NODE));
-        assertEquals("m1", managers.receiver.last(NODE).orElseThrow().by());
+        assertEquals("m1", managers.receiver.last(NODE).orElseThrow().receivedBy());
     }
 
     private static Heartbeat idleHeartbeat() {
@@ -253,7 +253,7 @@ class NodePresenceTrackerTest {
         now = now.plus(Timing.OFFLINE_AFTER);
         other.recordHeartbeat(NODE, heartbeat(1));
         assertEquals(start, other.last(NODE).orElseThrow().since());
-        assertEquals(null, other.last(NODE).orElseThrow().by());
+        assertEquals(null, other.last(NODE).orElseThrow().receivedBy());
         now = now.plus(Timing.OFFLINE_AFTER).plusMillis(1);
         other.recordHeartbeat(NODE, heartbeat(1));
         assertEquals(now, other.last(NODE).orElseThrow().since(), "an offline gap must start a new online period");

@@ -131,7 +131,7 @@ class TunnelStatusTableTest {
     @Test
     void gossipForThousandNodesFitsDatagramLimit() {
         NodePresenceTracker sender = new NodePresenceTracker(() -> now);
-        TunnelStatus[] maxReports = LongStream.range(0, Heartbeat.MAX_PAIRS)
+        TunnelStatus[] maxReports = LongStream.range(0, Heartbeat.MAX_TUNNELS)
                 .mapToObj(number -> viaHub(NodeId.of(number), NodeId.of(1_000)))
                 .toArray(TunnelStatus[]::new);
         LongStream.range(1_000, 2_000)

@@ -17,8 +17,8 @@ import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodePublicKeys;
-import io.wgfabric.api.security.AccessLevel;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.state.InternalCommand;
 import io.wgfabric.core.internal.state.model.FabricState;
@@ -51,7 +51,7 @@ final class RandomStateCommandGenerator {
                 Bytes.of(new byte[] {1}),
                 new TreeMap<>(),
                 new TreeMap<>(),
-                new Operator(OperatorId.of(1), "admin", AccessLevel.ADMIN, Bytes.of(new byte[32])));
+                new Operator(OperatorId.of(1), "admin", OperatorRole.ADMIN, Bytes.of(new byte[32])));
     }
 
     GeneratedCommand next(FabricState state, SplittableRandom random) {
@@ -76,7 +76,7 @@ final class RandomStateCommandGenerator {
                     case 14 -> endQuarantine(nodes, node);
                     case 15 -> new Command.RevokeToken(recentToken(random), random.nextInt(6) == 0);
                     case 16 -> new InternalCommand.UpdateNode(node.id(), ENDPOINTS, node.services());
-                    case 17 -> new InternalCommand.RecordRefusal("192.0.2.7", CommandRejection.Reason.NOT_ALLOWED, 1);
+                    case 17 -> new InternalCommand.RecordRejection("192.0.2.7", CommandRejection.Reason.NOT_ALLOWED, 1);
                     default -> advanceRotation(nodes, node, random);
                 });
     }

@@ -37,7 +37,7 @@ class SimulationTest {
         Set<String> missing = new TreeSet<>(REQUIRED_OUTCOMES);
         for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
             FabricState state = Simulation.run(seed);
-            Stream.of(state.audit(), state.routineAudit())
+            Stream.of(state.audit(), state.nodeAudit())
                     .flatMap(chain -> chain.entries().values().stream())
                     .forEach(entry -> missing.remove(entry.action() + " " + entry.outcome()));
         }

@@ -43,9 +43,9 @@ final class StateMachineInvariantChecker {
     /** A token or quarantine lifetime that is longer than any run. */
     private static final Duration LONG_TTL = Duration.ofHours(1);
 
-    private record RequestKey(Actor.Kind kind, String actor, RequestId request) {
-        RequestKey(Actor actor, RequestId request) {
-            this(actor.kind(), actor.id(), request);
+    private record RequestKey(Actor.Kind kind, String actor, RequestId requestId) {
+        RequestKey(Actor actor, RequestId requestId) {
+            this(actor.kind(), actor.id(), requestId);
         }
     }
 
@@ -74,9 +74,9 @@ final class StateMachineInvariantChecker {
         FabricState after = result.state();
         results.add(result);
         CommandOutcome original =
-                outcomes.putIfAbsent(new RequestKey(envelope.actor(), envelope.request()), result.outcome());
+                outcomes.putIfAbsent(new RequestKey(envelope.actor(), envelope.requestId()), result.outcome());
         if (original != null) {
-            assertTrue(after.equals(before), "request " + envelope.request() + " was applied twice");
+            assertTrue(after.equals(before), "request " + envelope.requestId() + " was applied twice");
             assertEquals(original, result.outcome(), "retry had a different outcome");
             return;
         }
@@ -94,9 +94,9 @@ final class StateMachineInvariantChecker {
 
     /** Checks that a command added exactly one entry to one of the two audit logs, and that its hash is valid. */
     private static void checkAuditChain(FabricState before, FabricState after) {
-        boolean routine = after.routineAudit().count() > before.routineAudit().count();
-        AuditLogHashChain oldChain = routine ? before.routineAudit() : before.audit();
-        AuditLogHashChain newChain = routine ? after.routineAudit() : after.audit();
+        boolean routine = after.nodeAudit().count() > before.nodeAudit().count();
+        AuditLogHashChain oldChain = routine ? before.nodeAudit() : before.audit();
+        AuditLogHashChain newChain = routine ? after.nodeAudit() : after.audit();
         AuditEntry entry = newChain.entries().lastEntry().getValue();
         assertTrue(
                 newChain.count() == oldChain.count() + 1
@@ -107,7 +107,7 @@ final class StateMachineInvariantChecker {
     }
 
     private static long auditCount(FabricState state) {
-        return state.audit().count() + state.routineAudit().count();
+        return state.audit().count() + state.nodeAudit().count();
     }
 
     /** Checks that nothing with a lifetime of hours expires, however wrong one manager's clock is. */
@@ -154,7 +154,7 @@ final class StateMachineInvariantChecker {
     }
 
     private static List<Bytes> auditHashes(FabricState state) {
-        return List.of(state.audit().lastHash(), state.routineAudit().lastHash());
+        return List.of(state.audit().lastHash(), state.nodeAudit().lastHash());
     }
 
     void checkRestored(String manager, int index, FabricState state) {

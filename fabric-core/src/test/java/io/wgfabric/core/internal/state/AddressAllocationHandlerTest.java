@@ -19,8 +19,8 @@ import io.wgfabric.api.internal.state.OperatorId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.AddressStatus;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.security.AccessLevel;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.command.Event;
@@ -79,7 +79,7 @@ class AddressAllocationHandlerTest {
         TokenId id = TokenId.of(machine.state.tokens().size() + 100L);
         NodeName name = new NodeName("node" + node);
         machine.commit(new InternalCommand.CreateToken(
-                id, NodeRole.PEER, null, Duration.ofHours(1), 1, new TreeSet<>(), address, false, null, null, name));
+                id, NodeRole.PEER, null, Duration.ofHours(1), 1, new TreeSet<>(), address, false, false, null, name));
         return id;
     }
 
@@ -112,7 +112,7 @@ class AddressAllocationHandlerTest {
     }
 
     @Test
-    void poolExhaustedMessageIncludesNextCoolDownEnd() {
+    void poolExhaustedMessageIncludesNextCooldownEnd() {
         for (long node = 1; node <= 14; node++) {
             join(node);
         }
@@ -148,8 +148,8 @@ class AddressAllocationHandlerTest {
     }
 
     @ParameterizedTest
-    @EnumSource(AccessLevel.class)
-    void poolsRequireAdminAndReservationsRequireOperator(AccessLevel access) {
+    @EnumSource(OperatorRole.class)
+    void poolsRequireAdminAndReservationsRequireOperator(OperatorRole access) {
         machine.state = ClusterStateFixtures.with(
                 machine.state, new Operator(OperatorId.of(9), "other", access, Bytes.of(new byte[32])));
         Actor actor = new Actor(Actor.Kind.OPERATOR, OperatorId.of(9).text(), "");
@@ -162,9 +162,9 @@ class AddressAllocationHandlerTest {
         boolean released = machine.apply(actor, new Command.ReleaseAddress(Address.parse("10.0.0.9")))
                 instanceof CommandOutcome.Accepted;
 
-        assertEquals(access == AccessLevel.ADMIN, added);
-        assertEquals(access != AccessLevel.VIEWER, reserved);
-        assertEquals(access != AccessLevel.VIEWER, released);
+        assertEquals(access == OperatorRole.ADMIN, added);
+        assertEquals(access != OperatorRole.VIEWER, reserved);
+        assertEquals(access != OperatorRole.VIEWER, released);
     }
 
     @Test
@@ -183,7 +183,7 @@ class AddressAllocationHandlerTest {
         reserve("10.0.0.1", "node7").orThrow();
         joinByName(7);
         remove(7).orThrow();
-        machine.now = machine.now.plus(ClusterLimits.ADDRESS_COOL_DOWN.dividedBy(2));
+        machine.now = machine.now.plus(ClusterLimits.ADDRESS_COOLDOWN.dividedBy(2));
 
         assertEquals(addresses("10.0.0.2"), join(1));
         assertEquals(addresses("10.0.0.1"), joinByName(7));
@@ -228,7 +228,7 @@ class AddressAllocationHandlerTest {
     }
 
     @Test
-    void releaseDeletesReservationOrEndsCoolDown() {
+    void releaseDeletesReservationOrEndsCooldown() {
         reserve("10.0.0.1", "node7").orThrow();
         release("10.0.0.1").orThrow();
         assertEquals(AddressStatus.State.FREE, status("10.0.0.1").state());
@@ -236,9 +236,9 @@ class AddressAllocationHandlerTest {
         assertEquals(Reason.ADDRESS_TAKEN, reasonOf(release("10.0.0.1")));
 
         remove(1).orThrow();
-        assertEquals(AddressStatus.State.RESTING, status("10.0.0.1").state());
+        assertEquals(AddressStatus.State.COOLDOWN, status("10.0.0.1").state());
         assertEquals(
-                machine.state.time().plus(ClusterLimits.ADDRESS_COOL_DOWN),
+                machine.state.time().plus(ClusterLimits.ADDRESS_COOLDOWN),
                 status("10.0.0.1").usableFrom());
         release("10.0.0.1").orThrow();
         assertEquals(Reason.ADDRESS_UNKNOWN, reasonOf(release("10.0.0.1")));
@@ -246,13 +246,13 @@ class AddressAllocationHandlerTest {
     }
 
     @Test
-    void coolDownContinuesAfterReservationIsDeleted() {
+    void cooldownContinuesAfterReservationIsDeleted() {
         reserve("10.0.0.1", "node7").orThrow();
         joinByName(7);
         remove(7).orThrow();
         release("10.0.0.1").orThrow();
 
-        assertEquals(AddressStatus.State.RESTING, status("10.0.0.1").state());
+        assertEquals(AddressStatus.State.COOLDOWN, status("10.0.0.1").state());
         assertEquals(addresses("10.0.0.2"), joinByName(7));
         release("10.0.0.1").orThrow();
         assertEquals(addresses("10.0.0.1"), join(8));
@@ -266,7 +266,7 @@ class AddressAllocationHandlerTest {
         machine.join(ephemeralToken, 1).orThrow();
         remove(1).orThrow();
 
-        assertEquals(AddressStatus.State.RESTING, status("10.0.0.1").state());
+        assertEquals(AddressStatus.State.COOLDOWN, status("10.0.0.1").state());
     }
 
     @Test
@@ -328,7 +328,7 @@ class AddressAllocationHandlerTest {
                         .map(AddressStatus::state)
                         .toList());
         assertEquals(
-                "PoolUsage[pool=10.0.0.0/28, size=14, leased=1, reserved=1, resting=1]",
+                "PoolUsage[pool=10.0.0.0/28, size=14, leased=1, reserved=1, cooldown=1]",
                 view.pools().get(0).toString());
         assertTrue(view.address(Address.parse("10.0.0.15")).isEmpty());
     }

@@ -37,7 +37,7 @@ class AddressAllocationTest {
     }
 
     @Test
-    void releasedAddressIsReusedOnlyAfterCoolDown() {
+    void releasedAddressIsReusedOnlyAfterCooldown() {
         TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/30");
         TokenId token = machine.token(1, NodeRole.PEER, 0);
         machine.join(token, 1).orThrow();
@@ -46,7 +46,7 @@ class AddressAllocationTest {
         machine.commit(new Command.RemoveNode(NodeId.of(1), "gone"));
         assertEquals(Reason.POOL_EXHAUSTED, reasonOf(machine.join(token, 3)));
 
-        machine.now = machine.now.plus(ClusterLimits.ADDRESS_COOL_DOWN);
+        machine.now = machine.now.plus(ClusterLimits.ADDRESS_COOLDOWN);
         TokenId newToken = machine.token(2, NodeRole.PEER, 0);
         machine.join(newToken, 4).orThrow();
         assertEquals(List.of(freed), machine.node(4).addresses());

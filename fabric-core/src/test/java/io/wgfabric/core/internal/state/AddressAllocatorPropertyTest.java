@@ -34,7 +34,7 @@ import org.pcollections.TreePMap;
 /** Compares the address allocator with a brute-force model over long random sequences of operations. */
 class AddressAllocatorPropertyTest {
     private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
-    private static final Duration COOL_DOWN = Duration.ofMinutes(30);
+    private static final Duration COOLDOWN = Duration.ofMinutes(30);
 
     private final ReferenceAllocator model = new ReferenceAllocator();
     private final List<Address> leased = new ArrayList<>();
@@ -134,9 +134,9 @@ class AddressAllocatorPropertyTest {
                         Address released = leased.remove(random.nextInt(leased.size()));
                         AddressEntry entry = model.entry(released);
                         entry.holder = null;
-                        entry.until = now.plus(COOL_DOWN);
+                        entry.until = now.plus(COOLDOWN);
                         entry.token = null;
-                        allocator = allocator.release(released, now.plus(COOL_DOWN));
+                        allocator = allocator.release(released, now.plus(COOLDOWN));
                     }
                 }
                 case 5 -> reserve(random);
@@ -229,7 +229,7 @@ class AddressAllocatorPropertyTest {
         TokenId token = entry.token;
         entry.until = null;
         entry.token = null;
-        allocator = token == null ? allocator.endCoolDown(address) : allocator.endTokenHold(address, token);
+        allocator = token == null ? allocator.endCooldown(address) : allocator.endTokenHold(address, token);
     }
 
     private void leaseFixed(Random random, String context) {

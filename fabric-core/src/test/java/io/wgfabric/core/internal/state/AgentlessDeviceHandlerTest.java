@@ -179,7 +179,7 @@ class AgentlessDeviceHandlerTest {
     private void addHub(int number, String... routes) {
         machine.join(machine.token(number, NodeRole.PEER, 1), number).orThrow();
         List<Prefix> approved = Stream.of(routes).map(Prefix::parse).toList();
-        machine.commit(new InternalCommand.OfferRoutes(
+        machine.commit(new InternalCommand.AdvertiseRoutes(
                 NodeId.of(number),
                 Stream.concat(approved.stream(), Stream.of(Prefix.parse("10.0.0.0/24")))
                         .toList()));
@@ -201,7 +201,7 @@ class AgentlessDeviceHandlerTest {
         assertEquals(
                 Reason.INVALID,
                 TestStateMachine.reasonOf(
-                        machine.apply(SYSTEM, new InternalCommand.OfferRoutes(NodeId.of(5), List.of()))));
+                        machine.apply(SYSTEM, new InternalCommand.AdvertiseRoutes(NodeId.of(5), List.of()))));
 
         machine.commit(ADMIN, useGateways(true, 1));
         machine.commit(ADMIN, new Command.RemoveNode(NodeId.of(5), ""));

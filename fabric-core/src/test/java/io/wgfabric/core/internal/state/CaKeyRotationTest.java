@@ -12,8 +12,8 @@ import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.core.internal.command.Command.RetireSigningKey;
+import io.wgfabric.core.internal.state.InternalCommand.ActivateSigningKey;
 import io.wgfabric.core.internal.state.InternalCommand.RotateSigningKey;
-import io.wgfabric.core.internal.state.InternalCommand.UseSigningKey;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -28,17 +28,17 @@ class CaKeyRotationTest {
     private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
 
     private static RotateSigningKey rotation(int generation) {
-        return rotation(SigningKeyType.AUTHORITY, generation, CROSS_CERT, SIGNER_CERT);
+        return rotation(SigningKeyType.CA, generation, CROSS_CERT, SIGNER_CERT);
     }
 
     private static RotateSigningKey rotation(
             SigningKeyType key, int generation, @Nullable Bytes cross, @Nullable Bytes signer) {
         return new RotateSigningKey(
-                key, generation, 1, SECRET, NEW_CA_CERT, cross, signer, key == SigningKeyType.AUTHORITY ? 1 : 0);
+                key, generation, 1, SECRET, NEW_CA_CERT, cross, signer, key == SigningKeyType.CA ? 1 : 0);
     }
 
-    private static UseSigningKey activate(SigningKeyType key, int generation) {
-        return new UseSigningKey(key, generation);
+    private static ActivateSigningKey activate(SigningKeyType key, int generation) {
+        return new ActivateSigningKey(key, generation);
     }
 
     private static RetireSigningKey retire(SigningKeyType key, int generation) {
@@ -57,47 +57,53 @@ class CaKeyRotationTest {
     void activatingNewCaReplacesNetmapSignerCertificate() {
         Bytes oldCaCert = cluster().caCertificate();
         machine.commit(rotation(2));
-        assertEquals(NEW_CA_CERT, publicKey("authority-key-2"));
-        assertEquals(CROSS_CERT, publicKey("authority-cross-2"));
-        assertNotEquals(SIGNER_CERT, publicKey("config-key-1"));
+        assertEquals(NEW_CA_CERT, publicKey("ca-key-2"));
+        assertEquals(CROSS_CERT, publicKey("ca-cross-2"));
+        assertNotEquals(SIGNER_CERT, publicKey("netmap-key-1"));
 
-        machine.commit(activate(SigningKeyType.AUTHORITY, 2));
-        assertEquals(SIGNER_CERT, publicKey("config-key-1"));
+        machine.commit(activate(SigningKeyType.CA, 2));
+        assertEquals(SIGNER_CERT, publicKey("netmap-key-1"));
         assertEquals(oldCaCert, cluster().caCertificate());
 
-        machine.commit(retire(SigningKeyType.AUTHORITY, 1));
+        machine.commit(retire(SigningKeyType.CA, 1));
         assertEquals(NEW_CA_CERT, cluster().caCertificate());
         assertEquals(
-                "[config-key-1]", machine.state.keyring().publicKeys().keySet().toString());
-        assertEquals(
-                "[authority-key-2]", machine.state.keyring().secrets().keySet().toString());
+                "[netmap-key-1]", machine.state.keyring().publicKeys().keySet().toString());
+        assertEquals("[ca-key-2]", machine.state.keyring().secrets().keySet().toString());
     }
 
     @Test
     void caRotationCertifiesCurrentNetmapKeyGeneration() {
-        machine.commit(rotation(SigningKeyType.CONFIG, 2, null, null));
-        machine.commit(activate(SigningKeyType.CONFIG, 2));
-        machine.commit(retire(SigningKeyType.CONFIG, 1));
+        machine.commit(rotation(SigningKeyType.NETMAP, 2, null, null));
+        machine.commit(activate(SigningKeyType.NETMAP, 2));
+        machine.commit(retire(SigningKeyType.NETMAP, 1));
         RotateSigningKey stale = rotation(2);
         assertEquals(
                 Reason.SIGNING_KEY_OUTDATED,
                 reasonOf(machine.apply(SYSTEM, stale)),
                 "a certificate for the previous netmap key must be rejected");
         machine.commit(new RotateSigningKey(
-                stale.key(), 2, stale.sealing(), stale.secret(), stale.publicKey(), CROSS_CERT, SIGNER_CERT, 2));
-        machine.commit(activate(SigningKeyType.AUTHORITY, 2));
+                stale.key(),
+                2,
+                stale.sealingGeneration(),
+                stale.secret(),
+                stale.publicKey(),
+                CROSS_CERT,
+                SIGNER_CERT,
+                2));
+        machine.commit(activate(SigningKeyType.CA, 2));
 
-        assertEquals(SIGNER_CERT, publicKey("config-key-2"));
+        assertEquals(SIGNER_CERT, publicKey("netmap-key-2"));
     }
 
     @Test
     void rejectsConcurrentCaAndNetmapKeyRotation() {
         machine.commit(rotation(2));
-        RotateSigningKey config = rotation(SigningKeyType.CONFIG, 2, null, null);
+        RotateSigningKey config = rotation(SigningKeyType.NETMAP, 2, null, null);
         machine.assertRejects(Reason.SIGNING_KEY_OUTDATED, SYSTEM, config);
-        machine.commit(activate(SigningKeyType.AUTHORITY, 2));
+        machine.commit(activate(SigningKeyType.CA, 2));
         machine.assertRejects(Reason.SIGNING_KEY_OUTDATED, SYSTEM, config);
-        machine.commit(retire(SigningKeyType.AUTHORITY, 1));
+        machine.commit(retire(SigningKeyType.CA, 1));
         machine.commit(config);
         machine.assertRejects(Reason.SIGNING_KEY_OUTDATED, SYSTEM, rotation(3));
         machine.commit(rotation(SigningKeyType.TOKEN, 2, null, null));
@@ -107,12 +113,12 @@ class CaKeyRotationTest {
     void retiringOldCaRevokesTokensThatPinIt() {
         TokenId oldToken = machine.token(1, NodeRole.PEER, 2);
         machine.commit(rotation(2));
-        machine.commit(activate(SigningKeyType.AUTHORITY, 2));
+        machine.commit(activate(SigningKeyType.CA, 2));
         machine.now = machine.now.plusSeconds(1);
         TokenId newToken = machine.token(2, NodeRole.PEER, 2);
         machine.join(oldToken, 1).orThrow();
 
-        machine.commit(retire(SigningKeyType.AUTHORITY, 1));
+        machine.commit(retire(SigningKeyType.CA, 1));
 
         assertEquals(Reason.TOKEN_REVOKED, reasonOf(machine.join(oldToken, 2)));
         machine.join(newToken, 3).orThrow();
@@ -122,13 +128,13 @@ class CaKeyRotationTest {
     void extraCertificatesAreRequiredForCaAndRejectedForOtherKeys() {
         Bytes oversized = Bytes.of(new byte[8193]);
         for (RotateSigningKey invalid : new RotateSigningKey[] {
-            rotation(SigningKeyType.AUTHORITY, 2, null, SIGNER_CERT),
-            rotation(SigningKeyType.AUTHORITY, 2, CROSS_CERT, null),
-            rotation(SigningKeyType.AUTHORITY, 2, oversized, SIGNER_CERT),
-            rotation(SigningKeyType.AUTHORITY, 2, CROSS_CERT, oversized),
-            rotation(SigningKeyType.AUTHORITY, 2, CROSS_CERT, Bytes.of(new byte[0])),
+            rotation(SigningKeyType.CA, 2, null, SIGNER_CERT),
+            rotation(SigningKeyType.CA, 2, CROSS_CERT, null),
+            rotation(SigningKeyType.CA, 2, oversized, SIGNER_CERT),
+            rotation(SigningKeyType.CA, 2, CROSS_CERT, oversized),
+            rotation(SigningKeyType.CA, 2, CROSS_CERT, Bytes.of(new byte[0])),
             rotation(SigningKeyType.TOKEN, 2, CROSS_CERT, null),
-            rotation(SigningKeyType.CONFIG, 2, CROSS_CERT, SIGNER_CERT),
+            rotation(SigningKeyType.NETMAP, 2, CROSS_CERT, SIGNER_CERT),
             rotation(SigningKeyType.TOKEN, 2, Bytes.of(new byte[0]), Bytes.of(new byte[0])),
         }) {
             machine.assertRejects(Reason.INVALID, SYSTEM, invalid);
@@ -140,12 +146,11 @@ class CaKeyRotationTest {
     void repeatedCaRotationLeavesNoStaleKeys() {
         for (int generation = 2; generation < 5; generation++) {
             machine.commit(rotation(generation));
-            machine.commit(activate(SigningKeyType.AUTHORITY, generation));
-            machine.commit(retire(SigningKeyType.AUTHORITY, generation - 1));
+            machine.commit(activate(SigningKeyType.CA, generation));
+            machine.commit(retire(SigningKeyType.CA, generation - 1));
         }
         assertEquals(
-                "[config-key-1]", machine.state.keyring().publicKeys().keySet().toString());
-        assertEquals(
-                "[authority-key-4]", machine.state.keyring().secrets().keySet().toString());
+                "[netmap-key-1]", machine.state.keyring().publicKeys().keySet().toString());
+        assertEquals("[ca-key-4]", machine.state.keyring().secrets().keySet().toString());
     }
 }

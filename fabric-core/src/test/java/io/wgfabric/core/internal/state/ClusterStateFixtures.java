@@ -22,7 +22,7 @@ public final class ClusterStateFixtures {
     static FabricState modify(FabricState state, Consumer<StateTransaction> change) {
         StateTransaction tx = transaction(state);
         change.accept(tx);
-        return tx.toState(state.requests(), state.audit(), state.routineAudit());
+        return tx.toState(state.requests(), state.audit(), state.nodeAudit());
     }
 
     static FabricState with(FabricState state, TreePMap<String, Bytes> secrets) {
@@ -34,12 +34,12 @@ public final class ClusterStateFixtures {
     }
 
     static FabricState with(FabricState state, IdempotencyTable requests) {
-        return transaction(state).toState(requests, state.audit(), state.routineAudit());
+        return transaction(state).toState(requests, state.audit(), state.nodeAudit());
     }
 
     public static FabricState with(FabricState state, @Nullable Cluster cluster, AuditLogHashChain audit) {
         return transaction(modify(state, tx -> tx.cluster = cluster))
-                .toState(state.requests(), audit, state.routineAudit());
+                .toState(state.requests(), audit, state.nodeAudit());
     }
 
     /**
@@ -48,6 +48,6 @@ public final class ClusterStateFixtures {
      */
     public static FabricState withoutBookkeeping(FabricState after, FabricState before) {
         return new StateTransaction(after, before.revision(), before.time(), Actor.system("test"))
-                .toState(before.requests(), before.audit(), before.routineAudit());
+                .toState(before.requests(), before.audit(), before.nodeAudit());
     }
 }

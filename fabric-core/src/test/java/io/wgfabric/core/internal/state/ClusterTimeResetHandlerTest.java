@@ -21,8 +21,8 @@ import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.internal.state.OperatorId;
 import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.security.AccessLevel;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
@@ -110,7 +110,7 @@ class ClusterTimeResetHandlerTest {
         assertEquals(machine.now, event.now());
         assertEquals(
                 List.of(NodeId.of(2)),
-                event.letIn(),
+                event.releasedEarly(),
                 "a node released early must be reported, because its original expiry is lost");
         assertEquals(machine.now, machine.state.time());
         assertEquals(Token.State.VALID, stateOf(earlierToken));
@@ -132,7 +132,7 @@ class ClusterTimeResetHandlerTest {
     @Test
     void setTimeRequiresAdminAndKnownClusterTime() {
         machine.commit(new Command.CreateOperator(
-                new Operator(OperatorId.of(2), "op", AccessLevel.OPERATOR, Bytes.of(new byte[32]))));
+                new Operator(OperatorId.of(2), "op", OperatorRole.OPERATOR, Bytes.of(new byte[32]))));
         Actor operator = new Actor(Actor.Kind.OPERATOR, OperatorId.of(2).text(), "");
         Actor admin = new Actor(Actor.Kind.OPERATOR, OperatorId.of(1).text(), "");
 

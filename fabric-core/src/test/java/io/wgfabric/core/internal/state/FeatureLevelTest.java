@@ -52,11 +52,11 @@ class FeatureLevelTest {
     }
 
     private CommandOutcome raise(int level) {
-        return machine.apply(SYSTEM, new InternalCommand.RaiseLevel(level));
+        return machine.apply(SYSTEM, new InternalCommand.RaiseFeatureLevel(level));
     }
 
     private int level() {
-        return Objects.requireNonNull(machine.state.cluster()).level();
+        return Objects.requireNonNull(machine.state.cluster()).featureLevel();
     }
 
     @Test
@@ -73,10 +73,11 @@ class FeatureLevelTest {
         InternalCommand.UpdateNode upgraded =
                 new InternalCommand.UpdateNode(outdated.id(), outdated.endpoints(), services(2));
         machine.commit(new Actor(Actor.Kind.MANAGER, outdated.id().text(), ""), upgraded);
-        assertEquals(List.of(new Event.LevelRaised(2)), raise(2).orThrow().events());
+        assertEquals(
+                List.of(new Event.FeatureLevelRaised(2)), raise(2).orThrow().events());
         assertEquals(2, level());
         assertTrue(machine.state.auditEntries().stream()
-                .anyMatch(entry -> entry.action().equals("raise-level")
+                .anyMatch(entry -> entry.action().equals("raise-feature-level")
                         && entry.outcome().equals("accepted")
                         && entry.subject().equals("level 2")));
     }
@@ -95,7 +96,7 @@ class FeatureLevelTest {
         join(1, 2).orThrow();
         Actor manager = new Actor(Actor.Kind.MANAGER, NodeId.of(1).text(), "");
 
-        machine.assertRejects(Reason.NOT_ALLOWED, manager, new InternalCommand.RaiseLevel(2));
+        machine.assertRejects(Reason.NOT_ALLOWED, manager, new InternalCommand.RaiseFeatureLevel(2));
     }
 
     @Test
@@ -186,7 +187,7 @@ class FeatureLevelTest {
         Cluster cluster =
                 StateCodec.decodeState(StateCodec.encode(machine.state)).cluster();
 
-        assertEquals(2, Objects.requireNonNull(cluster).level());
+        assertEquals(2, Objects.requireNonNull(cluster).featureLevel());
     }
 
     @Test
@@ -197,12 +198,12 @@ class FeatureLevelTest {
             // An outdated replica may dry-run the command against its own state, but must not apply it.
             assertThrows(
                     CompletionException.class,
-                    () -> submitTo(fabric, SYSTEM, "level", new InternalCommand.RaiseLevel(2)));
+                    () -> submitTo(fabric, SYSTEM, "level", new InternalCommand.RaiseFeatureLevel(2)));
 
             String message =
                     String.valueOf(Objects.requireNonNull(fabric.haltCause()).getMessage());
             assertTrue(message.contains("software is too old") && message.contains("level 2"), message);
-            assertEquals(1, fabric.view().cluster().orElseThrow().level());
+            assertEquals(1, fabric.view().cluster().orElseThrow().featureLevel());
         }
     }
 
@@ -212,9 +213,9 @@ class FeatureLevelTest {
         try (FabricStateReplica fabric = FabricStateReplica.open(log, () -> TestStateMachine.START)) {
             submitTo(fabric, SYSTEM, "first", TestStateMachine.bootstrap("10.0.0.0/24"));
             byte[] known = StateCodec.encode(TestStateMachine.envelope(
-                    TestStateMachine.START, SYSTEM, new RequestId("x"), new InternalCommand.RaiseLevel(2)));
+                    TestStateMachine.START, SYSTEM, new RequestId("x"), new InternalCommand.RaiseFeatureLevel(2)));
             byte[] unknown = new String(known, StandardCharsets.UTF_8)
-                    .replace("raise-level/1", "fold-space/3")
+                    .replace("raise-feature-level/1", "fold-space/3")
                     .getBytes(StandardCharsets.UTF_8);
 
             CompletionException failure = assertThrows(

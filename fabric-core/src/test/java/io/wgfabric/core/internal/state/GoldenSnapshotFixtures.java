@@ -217,7 +217,7 @@ public final class GoldenSnapshotFixtures {
                 false,
                 null,
                 new TreeSet<>(),
-                null,
+                false,
                 null,
                 new NodeName("db-1"));
         return ClusterStateFixtures.modify(baseState(), draft -> {
@@ -281,7 +281,7 @@ public final class GoldenSnapshotFixtures {
                 LATER,
                 new Cluster(ClusterId.of(3), 2, 1, List.of(v4, v6), Bytes.parseHex("3082"), TIME),
                 new FabricState.Keyring(
-                        TreePMap.singleton("authority-key", Bytes.parseHex("01aabb")),
+                        TreePMap.singleton("ca-key", Bytes.parseHex("01aabb")),
                         TreePMap.singleton("token-key", Bytes.parseHex("302a")),
                         sealing,
                         signing),
@@ -301,13 +301,12 @@ public final class GoldenSnapshotFixtures {
         Address address = Address.parse("10.80.0.1");
         TreeSet<NodeId> nodes = new TreeSet<>(List.of(NODE));
         Token used = new Token(
-                TOKEN, NodeRole.MGMT, TIME, TIME, LATER, 2, 1, tags, address, true, LATER, nodes, null, null, null);
-        Token unlimited = unlimitedToken(5, false, null, null);
+                TOKEN, NodeRole.MGMT, TIME, TIME, LATER, 2, 1, tags, address, true, LATER, nodes, false, null, null);
+        Token unlimited = unlimitedToken(5, false, false, null);
         return TreePMap.singleton(used.id(), used).plus(unlimited.id(), unlimited);
     }
 
-    private static Token unlimitedToken(
-            long number, boolean ephemeral, @Nullable Boolean approval, @Nullable Duration grace) {
+    private static Token unlimitedToken(long number, boolean ephemeral, boolean approval, @Nullable Duration grace) {
         TokenId id = TokenId.of(number);
         TreeSet<String> tags = new TreeSet<>();
         return new Token(

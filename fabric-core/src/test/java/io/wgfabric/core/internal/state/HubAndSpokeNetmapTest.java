@@ -60,7 +60,7 @@ class HubAndSpokeNetmapTest {
             machine.join(token, node).orThrow();
         }
         setEndpoint(1, "192.0.2.1");
-        machine.commit(new InternalCommand.OfferRoutes(NodeId.of(1), List.of(Prefix.parse("10.0.0.0/24"))));
+        machine.commit(new InternalCommand.AdvertiseRoutes(NodeId.of(1), List.of(Prefix.parse("10.0.0.0/24"))));
         machine.commit(new Command.SetHub(NodeId.of(1), true));
         setTopology(Topology.HUB);
     }
@@ -71,7 +71,7 @@ class HubAndSpokeNetmapTest {
     }
 
     private void setTopology(Topology topology) {
-        machine.commit(new Command.SetMeshPolicy(new MeshSettings(topology, null)));
+        machine.commit(new Command.SetMeshSettings(new MeshSettings(topology, null)));
     }
 
     private FabricStateView view() {
@@ -160,7 +160,7 @@ class HubAndSpokeNetmapTest {
 
     @Test
     void spokeNetmapIncludesSubnetRoutesOfOtherSpokes() {
-        machine.commit(peerActor(3), new InternalCommand.OfferRoutes(NodeId.of(3), List.of(OFFICE)));
+        machine.commit(peerActor(3), new InternalCommand.AdvertiseRoutes(NodeId.of(3), List.of(OFFICE)));
         machine.commit(new Command.ApproveRoutes(NodeId.of(3), List.of(OFFICE)));
 
         assertEquals(List.of(OFFICE), netmapFor(2).netmap().routesViaHubs());
@@ -188,9 +188,9 @@ class HubAndSpokeNetmapTest {
     void nodeGetsOnlyUsableRoutesInBothTopologies(String from, String to, long node, String expected) {
         List<Prefix> hubRoutes = List.of(Prefix.parse("192.168.1.0/24"), Prefix.parse("0.0.0.0/0"));
         List<Prefix> offered = List.of(Prefix.parse("10.0.0.0/24"), hubRoutes.get(0), hubRoutes.get(1));
-        machine.commit(peerActor(1), new InternalCommand.OfferRoutes(NodeId.of(1), offered));
+        machine.commit(peerActor(1), new InternalCommand.AdvertiseRoutes(NodeId.of(1), offered));
         machine.commit(new Command.ApproveRoutes(NodeId.of(1), hubRoutes));
-        machine.commit(peerActor(3), new InternalCommand.OfferRoutes(NodeId.of(3), List.of(OFFICE)));
+        machine.commit(peerActor(3), new InternalCommand.AdvertiseRoutes(NodeId.of(3), List.of(OFFICE)));
         machine.commit(new Command.ApproveRoutes(NodeId.of(3), List.of(OFFICE)));
         machine.commit(new Command.TagNode(NodeId.of(2), new TreeSet<>(Set.of("web"))));
         AccessRule rule = new AccessRule(List.of(PolicySelector.parse(from)), List.of(PolicySelector.parse(to)), null);

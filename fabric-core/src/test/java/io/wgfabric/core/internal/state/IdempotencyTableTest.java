@@ -92,7 +92,7 @@ class IdempotencyTableTest {
         CommandEnvelope later = TestStateMachine.envelope(
                 START.plus(ClusterLimits.OUTCOME_RETENTION),
                 TestStateMachine.SYSTEM,
-                second.request(),
+                second.requestId(),
                 second.command());
         assertInstanceOf(CommandOutcome.Accepted.class, apply(before, later).outcome());
     }

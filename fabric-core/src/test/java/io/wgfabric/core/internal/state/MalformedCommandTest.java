@@ -23,8 +23,8 @@ import io.wgfabric.api.internal.state.Topology;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.security.AccessLevel;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.codec.CodecException;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
@@ -57,7 +57,7 @@ class MalformedCommandTest {
                         Bytes.of(new byte[1]),
                         new TreeMap<>(),
                         new TreeMap<>(),
-                        new Operator(OperatorId.of(1), "admin", AccessLevel.ADMIN, Bytes.of(new byte[32]))),
+                        new Operator(OperatorId.of(1), "admin", OperatorRole.ADMIN, Bytes.of(new byte[32]))),
                 new TestStateMachine().createToken(5, NodeRole.PEER, 1),
                 new Command.RevokeToken(TokenId.of(1), true),
                 TestStateMachine.joinNode(TokenId.of(1), 9, NodeRole.PEER),
@@ -68,26 +68,26 @@ class MalformedCommandTest {
                 new Command.RotateNodeKey(NodeId.of(1)),
                 new InternalCommand.PublishKey(NodeId.of(1), InterfaceSlot.SPARE, TestStateMachine.key(77)),
                 new InternalCommand.AdvanceRotation(NodeId.of(1), KeyRotation.Phase.MOVE_OUT, false),
-                new InternalCommand.RecordRefusal("join", CommandRejection.Reason.TOKEN_MALFORMED, 3),
-                new InternalCommand.RaiseLevel(2),
+                new InternalCommand.RecordRejection("join", CommandRejection.Reason.TOKEN_MALFORMED, 3),
+                new InternalCommand.RaiseFeatureLevel(2),
                 new InternalCommand.RecoverCluster(2, NodeId.of(1), "two disks failed"),
                 new InternalCommand.RotateSealingKey(
                         2,
                         new TreeMap<>(Map.of("token-key", Bytes.of(new byte[9]))),
                         new TreeMap<>(Map.of(NodeId.of(1), Bytes.of(new byte[9])))),
                 new Command.CreateOperator(
-                        new Operator(OperatorId.of(2), "second", AccessLevel.VIEWER, Bytes.of(new byte[32]))),
+                        new Operator(OperatorId.of(2), "second", OperatorRole.VIEWER, Bytes.of(new byte[32]))),
                 new Command.RevokeOperator(OperatorId.of(1)),
                 new Command.ApproveNode(NodeId.of(1)),
                 new InternalCommand.EndQuarantine(NodeId.of(1), TestStateMachine.START),
                 new InternalCommand.RotateSigningKey(
                         SigningKeyType.TOKEN, 2, 1, Bytes.of(new byte[9]), Bytes.of(new byte[9])),
-                new InternalCommand.UseSigningKey(SigningKeyType.TOKEN, 2),
+                new InternalCommand.ActivateSigningKey(SigningKeyType.TOKEN, 2),
                 new Command.RetireSigningKey(SigningKeyType.TOKEN, 1),
-                new Command.SetMeshPolicy(new MeshSettings(Topology.HUB, Duration.ofDays(30))),
+                new Command.SetMeshSettings(new MeshSettings(Topology.HUB, Duration.ofDays(30))),
                 new InternalCommand.SetPresharedKeys(1, 1, Bytes.of(new byte[9])),
                 new Command.SetHub(NodeId.of(1), true),
-                new InternalCommand.OfferRoutes(NodeId.of(1), List.of(Prefix.parse("192.168.7.0/24"))),
+                new InternalCommand.AdvertiseRoutes(NodeId.of(1), List.of(Prefix.parse("192.168.7.0/24"))),
                 new Command.ApproveRoutes(NodeId.of(1), List.of(Prefix.parse("192.168.7.0/24"))));
     }
 

@@ -137,7 +137,7 @@ class NameGuardTest {
                         new Command.ReserveAddress(ADDRESS, name),
                         addRecord(name, "192.0.2.9"),
                         new Command.ChangeDns("vpn." + text, List.of(), List.of()),
-                        new Command.SetUpstream(new DnsUpstream(text, List.of(Endpoint.parse("192.0.2.9:53")))))
+                        new Command.SetDnsUpstream(new DnsUpstream(text, List.of(Endpoint.parse("192.0.2.9:53")))))
                 .forEach(command -> assertRejected(Reason.INVALID, command));
         machine.commit(join(guests, 2, new NodeName(text + "-1")));
     }

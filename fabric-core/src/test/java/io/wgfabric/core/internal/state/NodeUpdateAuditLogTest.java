@@ -37,7 +37,7 @@ class NodeUpdateAuditLogTest {
 
         assertEquals(adminEntries, List.copyOf(machine.state.auditEntries()));
         assertEquals("join-node", adminEntries.get(adminEntries.size() - 1).action());
-        AuditLogHashChain routine = machine.state.routineAudit();
+        AuditLogHashChain routine = machine.state.nodeAudit();
         assertEquals(ClusterLimits.MAX_ROUTINE_AUDIT_ENTRIES, routine.entries().size());
         assertEquals(ClusterLimits.MAX_ROUTINE_AUDIT_ENTRIES + 10, routine.count());
         assertTrue(routine.isIntact());

@@ -11,8 +11,8 @@ import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.internal.state.OperatorId;
-import io.wgfabric.api.security.AccessLevel;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.codec.GoldenFileFixtures;
 import io.wgfabric.core.internal.command.Command;
 import org.junit.jupiter.api.Test;
@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the management of API credentials. Covers creation, revocation and the permissions of each access level. */
+/** Tests the management of API credentials. Covers creation, revocation and the permissions of each role. */
 class OperatorCredentialHandlerTest {
     private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
 
@@ -28,7 +28,7 @@ class OperatorCredentialHandlerTest {
         return new Actor(Actor.Kind.OPERATOR, OperatorId.of(id).text(), "");
     }
 
-    private static Command.CreateOperator create(long id, String name, AccessLevel access) {
+    private static Command.CreateOperator create(long id, String name, OperatorRole access) {
         return new Command.CreateOperator(new Operator(OperatorId.of(id), name, access, Bytes.of(new byte[32])));
     }
 
@@ -36,29 +36,29 @@ class OperatorCredentialHandlerTest {
         return new Command.RevokeOperator(OperatorId.of(id));
     }
 
-    private static Actor user(AccessLevel access, String name) {
+    private static Actor user(OperatorRole access, String name) {
         return Actor.user(new Actor.User(GoldenFileFixtures.PROVIDER.issuer(), name, name, access), "");
     }
 
     @Test
     void userAccessRequiresProviderAndFollowsAccessLevel() {
-        Actor admin = user(AccessLevel.ADMIN, "alice");
+        Actor admin = user(OperatorRole.ADMIN, "alice");
         machine.assertRejects(Reason.NOT_ALLOWED, admin, machine.createToken(7, NodeRole.PEER, 1));
 
         machine.commit(operator(1), new Command.SetIdentityProvider(GoldenFileFixtures.PROVIDER));
 
-        machine.commit(admin, create(2, "second", AccessLevel.VIEWER));
-        Actor operator = user(AccessLevel.OPERATOR, "admin:bob");
+        machine.commit(admin, create(2, "second", OperatorRole.VIEWER));
+        Actor operator = user(OperatorRole.OPERATOR, "admin:bob");
         machine.commit(operator, machine.createToken(7, NodeRole.PEER, 1));
         machine.assertRejects(Reason.NOT_ALLOWED, operator, new Command.SetIdentityProvider(null));
         machine.assertRejects(
-                Reason.NOT_ALLOWED, user(AccessLevel.VIEWER, "carol"), machine.createToken(8, NodeRole.PEER, 1));
+                Reason.NOT_ALLOWED, user(OperatorRole.VIEWER, "carol"), machine.createToken(8, NodeRole.PEER, 1));
     }
 
     @Test
     void operatorPermissionsFollowAccessLevel() {
-        machine.commit(operator(1), create(2, "second", AccessLevel.OPERATOR));
-        machine.commit(operator(1), create(3, "third", AccessLevel.VIEWER));
+        machine.commit(operator(1), create(2, "second", OperatorRole.OPERATOR));
+        machine.commit(operator(1), create(3, "third", OperatorRole.VIEWER));
 
         machine.commit(operator(2), machine.createToken(7, NodeRole.PEER, 1));
         machine.assertRejects(Reason.NOT_ALLOWED, operator(3), machine.createToken(8, NodeRole.PEER, 1));
@@ -66,10 +66,10 @@ class OperatorCredentialHandlerTest {
 
     @ParameterizedTest
     @EnumSource(names = {"VIEWER", "OPERATOR"})
-    void onlyAdminCanManageOperators(AccessLevel access) {
+    void onlyAdminCanManageOperators(OperatorRole access) {
         machine.commit(operator(1), create(2, "second", access));
 
-        machine.assertRejects(Reason.NOT_ALLOWED, operator(2), create(3, "third", AccessLevel.VIEWER));
+        machine.assertRejects(Reason.NOT_ALLOWED, operator(2), create(3, "third", OperatorRole.VIEWER));
         machine.assertRejects(Reason.NOT_ALLOWED, operator(2), revoke(1));
     }
 
@@ -79,7 +79,7 @@ class OperatorCredentialHandlerTest {
      */
     @Test
     void onlyAdminOrManagerCanAdmitManagers() {
-        machine.commit(operator(1), create(2, "second", AccessLevel.OPERATOR));
+        machine.commit(operator(1), create(2, "second", OperatorRole.OPERATOR));
         machine.commit(machine.createToken(6, NodeRole.MGMT, 9));
         Actor manager = new Actor(Actor.Kind.MANAGER, NodeId.of(20).text(), "");
         machine.joinManager(TokenId.of(6), 20).orThrow();
@@ -103,14 +103,14 @@ class OperatorCredentialHandlerTest {
         machine.commit(machine.createToken(6, NodeRole.MGMT, 1));
         machine.joinManager(TokenId.of(6), 20).orThrow();
         Actor manager = new Actor(Actor.Kind.MANAGER, NodeId.of(20).text(), "");
-        machine.commit(manager, create(2, "second", AccessLevel.ADMIN));
+        machine.commit(manager, create(2, "second", OperatorRole.ADMIN));
         machine.assertRejects(Reason.NOT_ALLOWED, manager, revoke(1));
         machine.commit(operator(2), revoke(1));
     }
 
     @Test
     void rejectsCommandFromRevokedOperator() {
-        machine.commit(operator(1), create(2, "second", AccessLevel.OPERATOR));
+        machine.commit(operator(1), create(2, "second", OperatorRole.OPERATOR));
         machine.commit(operator(1), revoke(2));
 
         machine.assertRejects(Reason.NOT_ALLOWED, operator(2), machine.createToken(7, NodeRole.PEER, 1));
@@ -120,40 +120,40 @@ class OperatorCredentialHandlerTest {
 
     @Test
     void lastAdminCannotBeRevoked() {
-        machine.commit(operator(1), create(2, "second", AccessLevel.OPERATOR));
+        machine.commit(operator(1), create(2, "second", OperatorRole.OPERATOR));
         machine.assertRejects(Reason.LAST_ADMIN, operator(1), revoke(1));
 
-        machine.commit(operator(1), create(3, "third", AccessLevel.ADMIN));
+        machine.commit(operator(1), create(3, "third", OperatorRole.ADMIN));
         machine.commit(operator(3), revoke(1));
         machine.assertRejects(Reason.LAST_ADMIN, operator(3), revoke(3));
     }
 
     @Test
     void rejectsDuplicateOperatorIdOrName() {
-        machine.commit(operator(1), create(2, "second", AccessLevel.OPERATOR));
+        machine.commit(operator(1), create(2, "second", OperatorRole.OPERATOR));
 
-        machine.assertRejects(Reason.OPERATOR_EXISTS, operator(1), create(2, "other", AccessLevel.ADMIN));
-        machine.assertRejects(Reason.OPERATOR_EXISTS, operator(1), create(3, "second", AccessLevel.ADMIN));
+        machine.assertRejects(Reason.OPERATOR_EXISTS, operator(1), create(2, "other", OperatorRole.ADMIN));
+        machine.assertRejects(Reason.OPERATOR_EXISTS, operator(1), create(3, "second", OperatorRole.ADMIN));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"a b", "a\u0007", "\u00e9", "\u007f"})
     void rejectsNameWithSpacesOrNonPrintableAscii(String name) {
-        machine.assertRejects(Reason.INVALID, operator(1), create(2, name, AccessLevel.VIEWER));
+        machine.assertRejects(Reason.INVALID, operator(1), create(2, name, OperatorRole.VIEWER));
     }
 
     @Test
     void enforcesOperatorLimit() {
         for (int i = 2; i <= ClusterLimits.MAX_OPERATORS; i++) {
-            machine.commit(operator(1), create(i, "o" + i, AccessLevel.VIEWER));
+            machine.commit(operator(1), create(i, "o" + i, OperatorRole.VIEWER));
         }
 
-        machine.assertRejects(Reason.LIMIT_REACHED, operator(1), create(0, "more", AccessLevel.VIEWER));
+        machine.assertRejects(Reason.LIMIT_REACHED, operator(1), create(0, "more", OperatorRole.VIEWER));
     }
 
     @Test
     void auditEntryContainsOperatorNameButNotSecretHash() {
-        machine.commit(operator(1), create(2, "second", AccessLevel.OPERATOR));
+        machine.commit(operator(1), create(2, "second", OperatorRole.OPERATOR));
 
         String lastEntry = machine.state.auditEntries().stream()
                 .reduce((a, b) -> b)

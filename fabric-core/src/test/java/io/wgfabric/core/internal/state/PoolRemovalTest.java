@@ -42,7 +42,7 @@ class PoolRemovalTest {
     }
 
     @Test
-    void leaseTokenAndReservationBlockRemovalButCoolDownDoesNot() {
+    void leaseTokenAndReservationBlockRemovalButCooldownDoesNot() {
         machine.commit(new Command.ReserveAddress(ADDRESS, new NodeName("db")));
         assertInUse("address 10.8.0.2 is reserved; release it");
         machine.commit(new Command.ReleaseAddress(ADDRESS));
@@ -86,15 +86,15 @@ class PoolRemovalTest {
     void hubKeepsItsRoleAndStopsAdvertisingThePool() {
         NodeId hub = NodeId.of(2);
         machine.join(machine.token(2, NodeRole.PEER, 1), 2).orThrow();
-        machine.commit(new InternalCommand.OfferRoutes(hub, List.of(POOL)));
+        machine.commit(new InternalCommand.AdvertiseRoutes(hub, List.of(POOL)));
         machine.commit(new Command.SetHub(hub, true));
         assertInUse("hub node2 advertises no other pool");
-        machine.commit(new InternalCommand.OfferRoutes(hub, List.of(FIRST, POOL)));
+        machine.commit(new InternalCommand.AdvertiseRoutes(hub, List.of(FIRST, POOL)));
 
         machine.commit(ADMIN, REMOVE);
 
         assertTrue(machine.node(2).isHub());
-        assertEquals(List.of(FIRST), machine.node(2).routing().offered());
+        assertEquals(List.of(FIRST), machine.node(2).routing().advertised());
     }
 
     @Test

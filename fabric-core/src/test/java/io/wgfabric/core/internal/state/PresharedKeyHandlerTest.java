@@ -168,11 +168,11 @@ class PresharedKeyHandlerTest {
     @Test
     void netmapOmitsPskGenerationsUntilEnabled() {
         String before = Json.mapper().writeValueAsString(netmap());
-        assertFalse(before.contains("eneration"), before);
+        assertFalse(before.contains("PskGeneration"), before);
         enable(1).orThrow();
         rotate(1);
         String after = Json.mapper().writeValueAsString(netmap());
-        assertTrue(after.contains("\"mainGeneration\":1,\"spareGeneration\":1"), after);
+        assertTrue(after.contains("\"mainPskGeneration\":1,\"sparePskGeneration\":1"), after);
         assertEquals(machine.state, StateCodec.decodeState(StateCodec.encode(machine.state)));
     }
 

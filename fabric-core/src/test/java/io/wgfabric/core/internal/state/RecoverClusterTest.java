@@ -70,7 +70,7 @@ class RecoverClusterTest {
         assertEquals(3, machine.state.nodes().size());
         var conflict = machine.state.addresses().checkAvailable(releasedAddress, null, TokenId.of(77), machine.now);
         assertTrue(String.valueOf(conflict)
-                .contains("cannot be reused until " + machine.now.plus(ClusterLimits.ADDRESS_COOL_DOWN)));
+                .contains("cannot be reused until " + machine.now.plus(ClusterLimits.ADDRESS_COOLDOWN)));
     }
 
     @Test

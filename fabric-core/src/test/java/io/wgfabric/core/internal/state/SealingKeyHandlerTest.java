@@ -13,8 +13,8 @@ import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.internal.state.OperatorId;
 import io.wgfabric.api.internal.state.SealingKeyState;
 import io.wgfabric.api.node.ManagerEndpoints;
-import io.wgfabric.api.security.AccessLevel;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.Event;
 import java.util.List;
@@ -36,7 +36,7 @@ class SealingKeyHandlerTest {
     @BeforeEach
     void setUp() {
         machine.state = ClusterStateFixtures.with(
-                machine.state, TreePMap.singleton("token-key", OLD_SECRET).plus("authority-key", OLD_SECRET));
+                machine.state, TreePMap.singleton("token-key", OLD_SECRET).plus("ca-key", OLD_SECRET));
         join(1, MANAGER_KEY);
         join(2, MANAGER_KEY);
     }
@@ -59,7 +59,7 @@ class SealingKeyHandlerTest {
         for (long manager : managers) {
             wrapped.put(NodeId.of(manager), Bytes.of(new byte[] {(byte) manager}));
         }
-        return new InternalCommand.RotateSealingKey(generation, secrets("token-key", "authority-key"), wrapped);
+        return new InternalCommand.RotateSealingKey(generation, secrets("token-key", "ca-key"), wrapped);
     }
 
     private Reason rejectionReason(Command command) {
@@ -78,8 +78,7 @@ class SealingKeyHandlerTest {
 
         assertEquals(2, machine.state.keyring().sealing().generation());
         assertEquals(2, machine.state.keyring().sealing().wrapped().size());
-        assertEquals(
-                secrets("token-key", "authority-key"), machine.state.keyring().secrets());
+        assertEquals(secrets("token-key", "ca-key"), machine.state.keyring().secrets());
         machine.commit(ADMIN, rotation(3, 1, 2));
     }
 
@@ -109,10 +108,10 @@ class SealingKeyHandlerTest {
     void rejectsMissingExtraOrWronglySizedSecrets() {
         SortedMap<NodeId, Bytes> wrapped = rotation(2, 1, 2).wrapped();
         for (SortedMap<String, Bytes> mismatched :
-                List.of(secrets("token-key"), secrets("token-key", "authority-key", "more"))) {
+                List.of(secrets("token-key"), secrets("token-key", "ca-key", "more"))) {
             assertEquals(Reason.INVALID, rejectionReason(new InternalCommand.RotateSealingKey(2, mismatched, wrapped)));
         }
-        SortedMap<String, Bytes> invalidSecrets = secrets("token-key", "authority-key");
+        SortedMap<String, Bytes> invalidSecrets = secrets("token-key", "ca-key");
         invalidSecrets.put("token-key", Bytes.of(new byte[0]));
         assertEquals(Reason.INVALID, rejectionReason(new InternalCommand.RotateSealingKey(2, invalidSecrets, wrapped)));
         invalidSecrets.put("token-key", Bytes.of(new byte[8193]));
@@ -121,7 +120,7 @@ class SealingKeyHandlerTest {
 
     @Test
     void onlyAdminCanRotateSealingKey() {
-        Operator second = new Operator(OperatorId.of(2), "second", AccessLevel.OPERATOR, Bytes.of(new byte[32]));
+        Operator second = new Operator(OperatorId.of(2), "second", OperatorRole.OPERATOR, Bytes.of(new byte[32]));
         machine.state = ClusterStateFixtures.with(machine.state, second);
         Actor operator = new Actor(Actor.Kind.OPERATOR, second.id().text(), "");
         Actor manager = new Actor(Actor.Kind.MANAGER, NodeId.of(1).text(), "");

@@ -32,8 +32,8 @@ class SigningKeyHandlerTest {
         return new RotateSigningKey(SigningKeyType.TOKEN, generation, 1, KEY_BYTES, KEY_BYTES);
     }
 
-    private static InternalCommand.UseSigningKey activate(int generation) {
-        return new InternalCommand.UseSigningKey(SigningKeyType.TOKEN, generation);
+    private static InternalCommand.ActivateSigningKey activate(int generation) {
+        return new InternalCommand.ActivateSigningKey(SigningKeyType.TOKEN, generation);
     }
 
     private static Command.RetireSigningKey retire(int generation) {

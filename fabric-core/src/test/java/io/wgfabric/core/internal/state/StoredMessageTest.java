@@ -83,7 +83,7 @@ class StoredMessageTest {
                                 e.revision(),
                                 e.time(),
                                 e.actor(),
-                                e.request(),
+                                e.requestId(),
                                 e.action(),
                                 e.subject(),
                                 e.outcome(),

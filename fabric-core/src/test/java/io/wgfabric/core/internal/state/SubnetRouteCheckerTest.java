@@ -16,8 +16,8 @@ import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.security.AccessLevel;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.command.AgentlessDeviceSpec;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
@@ -45,9 +45,9 @@ class SubnetRouteCheckerTest {
         machine.join(machine.token(2, NodeRole.PEER, 1), 2).orThrow();
         setAddresses(1, "172.16.0.1", "fd11::1");
         machine.commit(new Command.CreateOperator(
-                new Operator(OperatorId.of(2), "alice", AccessLevel.OPERATOR, Bytes.sha256(new byte[1]))));
+                new Operator(OperatorId.of(2), "alice", OperatorRole.OPERATOR, Bytes.sha256(new byte[1]))));
         machine.commit(
-                new Command.SetUpstream(new DnsUpstream("corp.example", List.of(Endpoint.parse("10.53.0.1:53")))));
+                new Command.SetDnsUpstream(new DnsUpstream("corp.example", List.of(Endpoint.parse("10.53.0.1:53")))));
         machine.commit(importDevices(device(3, List.of())));
     }
 
@@ -111,7 +111,7 @@ class SubnetRouteCheckerTest {
     })
     void routeRequiresTheSameRoleOnEveryPath(String route, String role) {
         List<Prefix> routes = List.of(Prefix.parse(route));
-        machine.apply(TestStateMachine.peerActor(2), new InternalCommand.OfferRoutes(ROUTER, routes));
+        machine.apply(TestStateMachine.peerActor(2), new InternalCommand.AdvertiseRoutes(ROUTER, routes));
         boolean routable = !role.equals("nobody");
 
         for (Command command : List.of(
@@ -122,14 +122,14 @@ class SubnetRouteCheckerTest {
             assertEquals(routable, accepts(ADMIN, command), command::toString);
         }
         assertEquals(routable, accepts(ADMIN, importDevices(device(4, routes))));
-        assertEquals(routable, accepts(TestStateMachine.SYSTEM, new InternalCommand.OfferRoutes(MANAGER, routes)));
+        assertEquals(routable, accepts(TestStateMachine.SYSTEM, new InternalCommand.AdvertiseRoutes(MANAGER, routes)));
     }
 
     @Test
     void operatorApprovesExitNodesAndTheRoutersOwnSubnet() {
         setAddresses(2, "172.16.0.2");
         List<Prefix> routes = List.of(Prefix.parse("172.16.0.0/24"), Prefix.parse("0.0.0.0/0"));
-        List.of(ROUTER, MANAGER).forEach(node -> machine.commit(new InternalCommand.OfferRoutes(node, routes)));
+        List.of(ROUTER, MANAGER).forEach(node -> machine.commit(new InternalCommand.AdvertiseRoutes(node, routes)));
 
         machine.assertRejects(
                 Reason.NOT_ALLOWED, OPERATOR, new Command.ApproveRoutes(NodeId.of(3), routes.subList(0, 1)));

@@ -59,7 +59,7 @@ class SubnetRoutingHandlerTest {
     }
 
     private CommandOutcome advertise(long node, Prefix... networks) {
-        return machine.apply(peerActor(node), new InternalCommand.OfferRoutes(NodeId.of(node), List.of(networks)));
+        return machine.apply(peerActor(node), new InternalCommand.AdvertiseRoutes(NodeId.of(node), List.of(networks)));
     }
 
     private CommandOutcome approve(long node, Prefix... networks) {
@@ -67,7 +67,7 @@ class SubnetRoutingHandlerTest {
     }
 
     private CommandOutcome setTopology(Topology topology) {
-        return machine.apply(SYSTEM, new Command.SetMeshPolicy(new MeshSettings(topology, null)));
+        return machine.apply(SYSTEM, new Command.SetMeshSettings(new MeshSettings(topology, null)));
     }
 
     private Netmap netmap() {
@@ -167,7 +167,7 @@ class SubnetRoutingHandlerTest {
     @Test
     void peerCannotAdvertiseForOthersOrApproveRoutes() {
         machine.assertRejects(
-                Reason.NOT_ALLOWED, peerActor(2), new InternalCommand.OfferRoutes(NodeId.of(1), List.of(OFFICE)));
+                Reason.NOT_ALLOWED, peerActor(2), new InternalCommand.AdvertiseRoutes(NodeId.of(1), List.of(OFFICE)));
         machine.assertRejects(Reason.NOT_ALLOWED, peerActor(1), new Command.ApproveRoutes(NodeId.of(1), List.of()));
     }
 

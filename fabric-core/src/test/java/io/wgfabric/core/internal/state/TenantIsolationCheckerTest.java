@@ -58,7 +58,7 @@ class TenantIsolationCheckerTest {
                 new TreeSet<>(List.of(tags)),
                 null,
                 false,
-                null,
+                false,
                 null,
                 name);
     }
@@ -114,7 +114,7 @@ class TenantIsolationCheckerTest {
         createTenants("a", "b");
         List.of("tag:shared", "node:shared", "192.168.7.9").forEach(to -> machine.commit(addRule("*", to, false)));
         Prefix subnet = Prefix.parse("192.168.7.0/24");
-        machine.commit(new InternalCommand.OfferRoutes(NodeId.of(1), List.of(subnet, Prefix.parse("10.0.0.0/24"))));
+        machine.commit(new InternalCommand.AdvertiseRoutes(NodeId.of(1), List.of(subnet, Prefix.parse("10.0.0.0/24"))));
 
         assertRejected("only one", tag(1, "tenant:a", "tenant:b"));
         assertRejected("only one", token("tenant:a", "tenant:b"));

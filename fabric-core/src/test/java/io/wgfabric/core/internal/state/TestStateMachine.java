@@ -21,8 +21,8 @@ import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodePublicKeys;
-import io.wgfabric.api.security.AccessLevel;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
@@ -65,7 +65,7 @@ public final class TestStateMachine {
                 Bytes.of(new byte[] {1}),
                 new TreeMap<>(),
                 new TreeMap<>(),
-                new Operator(OperatorId.of(1), "admin", AccessLevel.ADMIN, Bytes.of(new byte[32])));
+                new Operator(OperatorId.of(1), "admin", OperatorRole.ADMIN, Bytes.of(new byte[32])));
     }
 
     public CommandOutcome apply(Actor actor, Command command) {

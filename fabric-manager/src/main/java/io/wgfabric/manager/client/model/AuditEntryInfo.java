@@ -15,7 +15,7 @@ import java.time.Instant;
  * @param revision the revision at which the command was applied
  * @param time when the command was applied, in cluster time
  * @param actor the caller that submitted the command
- * @param request the command's idempotency key
+ * @param requestId the command's idempotency key
  * @param action the command name, such as {@code create-token}
  * @param subject the object of the command, such as a node or token ID
  * @param outcome {@code accepted}, or the last segment of the rejection's problem type, such as {@code name-taken}
@@ -29,7 +29,7 @@ public record AuditEntryInfo(
         Revision revision,
         Instant time,
         Actor actor,
-        RequestId request,
+        RequestId requestId,
         String action,
         String subject,
         String outcome,
@@ -43,7 +43,7 @@ public record AuditEntryInfo(
                 entry.revision(),
                 entry.time(),
                 entry.actor(),
-                entry.request(),
+                entry.requestId(),
                 entry.action(),
                 entry.subject(),
                 entry.outcome(),
@@ -55,6 +55,7 @@ public record AuditEntryInfo(
 
     /** Returns the fields that the hash covers, which do not include the detail. */
     public AuditEntry toEntry() {
-        return new AuditEntry(number, revision, time, actor, request, action, subject, outcome, message, manager, hash);
+        return new AuditEntry(
+                number, revision, time, actor, requestId, action, subject, outcome, message, manager, hash);
     }
 }

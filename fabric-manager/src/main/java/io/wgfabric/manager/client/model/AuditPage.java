@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param items the entries, oldest first
  * @param next the {@code ?after=} value for the next page
  * @param first the number of the oldest retained entry
- * @param before the hash of the entry that precedes the first item, which that item's hash covers
+ * @param previousHash the hash of the entry that precedes the first item, which that item's hash covers
  * @param revision the state revision that was read
  * @param stale true if no quorum confirmed the read; otherwise absent
  */
@@ -19,6 +19,6 @@ public record AuditPage(
         List<AuditEntryInfo> items,
         long next,
         long first,
-        Bytes before,
+        Bytes previousHash,
         Revision revision,
         @Nullable Boolean stale) {}

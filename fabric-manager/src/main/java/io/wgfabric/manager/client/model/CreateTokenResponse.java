@@ -12,13 +12,13 @@ import org.jspecify.annotations.Nullable;
  * @param qr the link for a device as an SVG QR code; absent for other roles
  */
 public record CreateTokenResponse(
-        @JsonUnwrapped TokenInfo row,
+        @JsonUnwrapped TokenInfo info,
         String token,
         String joinCommand,
 
         @Nullable String qr) {
     @Override
     public String toString() {
-        return "CreateTokenResponse[" + row.id() + "]";
+        return "CreateTokenResponse[" + info.id() + "]";
     }
 }

@@ -46,7 +46,7 @@ public record NodeInfo(
         NodeId id,
         NodeName name,
         @TextOf(NodeRole.class) String role,
-        @JsonUnwrapped NodeStatus standing,
+        @JsonUnwrapped NodeStatus lifecycle,
         List<Address> addresses,
         @Nullable Instant lastSeen,
         @Nullable @TextOf(KeyRotation.Phase.class) String rotation,
@@ -54,8 +54,8 @@ public record NodeInfo(
         NodeEndpoints endpoints,
         @Nullable ManagerEndpoints services,
         NodePublicKeys keys,
-        @JsonUnwrapped JoinInfo joining,
-        @JsonUnwrapped RoutingInfo forwarding,
+        @JsonUnwrapped JoinInfo enrollment,
+        @JsonUnwrapped RoutingInfo routing,
         Instant keysSince,
         @Nullable DeviceState device,
         @Nullable Boolean stale) {
@@ -113,23 +113,23 @@ public record NodeInfo(
      *
      * @param applied the latest netmap revision that the node has applied
      * @param drift how its netmap persistently differs from the cluster state, if it does
-     * @param refused the number of netmaps rejected since the agent started
+     * @param rejectedNetmaps the number of netmaps rejected since the agent started
      * @param version the agent's software version
      * @param backend the WireGuard implementation, or {@code none} without a tunnel
-     * @param open why the node has no packet filter; absent if it has one
+     * @param filterError why the node has no packet filter; absent if it has one
      * @param peers the number of peers with a handshake in the last three minutes
-     * @param from the heartbeat's source address, as seen by a manager
+     * @param remoteAddress the heartbeat's source address, as seen by a manager
      * @param traffic the totals over all tunnels; absent if the node has no tunnels
      */
     public record HeartbeatInfo(
             Revision applied,
             @Nullable String drift,
-            @Nullable Long refused,
+            @Nullable Long rejectedNetmaps,
             String version,
             String backend,
-            @Nullable String open,
+            @Nullable String filterError,
             int peers,
-            @Nullable String from,
+            @Nullable String remoteAddress,
             @Nullable TrafficStats traffic) {}
 
     /**
@@ -154,13 +154,13 @@ public record NodeInfo(
      * Describes which traffic a node forwards for other nodes.
      *
      * @param hub whether it forwards between nodes that have no tunnel to each other
-     * @param offeredRoutes the subnet routes that it advertises; absent if there are none
+     * @param advertisedRoutes the subnet routes that it advertises; absent if there are none
      * @param routes the approved routes; absent if there are none
      * @param standbyRoutes the approved routes for which another router is active; absent if there are none
      */
     public record RoutingInfo(
             boolean hub,
-            @Nullable List<Prefix> offeredRoutes,
+            @Nullable List<Prefix> advertisedRoutes,
             @Nullable List<Prefix> routes,
             @Nullable List<Prefix> standbyRoutes) {}
 

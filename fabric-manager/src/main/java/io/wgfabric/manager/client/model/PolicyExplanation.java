@@ -5,9 +5,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The verdict on one connection, with its reason.
  *
- * @param open whether the connection is allowed
- * @param why the human-readable reason for the verdict
+ * @param allowed whether the connection is allowed
+ * @param reason the human-readable reason for the verdict
  * @param rule the 1-based index of the rule that allows the traffic; absent if none does or there is no policy
  */
 public record PolicyExplanation(
-        boolean open, String why, @Nullable Integer rule) {}
+        boolean allowed, String reason, @Nullable Integer rule) {}

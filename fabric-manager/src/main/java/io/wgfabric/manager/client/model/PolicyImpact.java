@@ -10,13 +10,13 @@ import org.jspecify.annotations.Nullable;
  * @param tests the number of tests in the policy
  * @param failures the policy tests that fail; any failure causes the policy to be rejected
  * @param pairs the number of ordered node pairs
- * @param closed the number of pairs that would lose some access; absent if there are too many to compare
- * @param opened the number of pairs that would gain some access
+ * @param pairsLosingAccess the number of pairs that would lose some access; absent if there are too many to compare
+ * @param pairsGainingAccess the number of pairs that would gain some access
  */
 public record PolicyImpact(
         int rules,
         int tests,
         List<String> failures,
         @Nullable Long pairs,
-        @Nullable Long closed,
-        @Nullable Long opened) {}
+        @Nullable Long pairsLosingAccess,
+        @Nullable Long pairsGainingAccess) {}

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param cluster the cluster's permanent ID
  * @param manager the responding manager
  * @param leader the Raft leader; null if none is known
- * @param level the cluster feature level
+ * @param featureLevel the cluster feature level
  * @param epoch increases when the cluster is recovered or restored
  * @param sealingGeneration the generation of the sealing key
  * @param revision the state revision that was read
@@ -42,7 +42,7 @@ public record StatusResponse(
         ClusterId cluster,
         ManagerRef manager,
         @Nullable ManagerRef leader,
-        int level,
+        int featureLevel,
         long epoch,
         int sealingGeneration,
         Revision revision,
@@ -94,7 +94,7 @@ public record StatusResponse(
      * @param role its role in replication
      * @param api the {@code HOST:PORT} of its REST API
      * @param status its status as a node
-     * @param supports the highest feature level that its software supports
+     * @param maxFeatureLevel the highest feature level that its software supports
      * @param tunnel whether it runs WireGuard
      */
     public record ManagerInfo(
@@ -103,7 +103,7 @@ public record StatusResponse(
             @TextOf(ManagerRole.class) String role,
             String api,
             @TextOf(NodeInfo.Status.class) String status,
-            int supports,
+            int maxFeatureLevel,
             @Nullable Boolean tunnel) {}
 
     /**

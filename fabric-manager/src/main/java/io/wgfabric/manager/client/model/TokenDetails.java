@@ -8,10 +8,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * A join token without its secret, and the nodes that joined with it.
  *
- * @param lineage all nodes that joined with it, including removed ones that still have a tombstone
+ * @param joinedNodes all nodes that joined with it, including removed ones that still have a tombstone
  * @param stale true if no quorum confirmed the read; otherwise absent
  */
 public record TokenDetails(
-        @JsonUnwrapped TokenInfo row,
-        List<JoinedNode> lineage,
+        @JsonUnwrapped TokenInfo info,
+        List<JoinedNode> joinedNodes,
         @Nullable Boolean stale) {}

@@ -9,15 +9,15 @@ import io.wgfabric.protocol.internal.codec.Json;
 /**
  * A newly created API credential.
  *
- * @param access the role: {@code viewer}, {@code operator} or {@code admin}
+ * @param role the role: {@code viewer}, {@code operator} or {@code admin}
  * @param file the contents of its operator file, which hold the only copy of its secret
  */
-public record CreatedOperatorCredential(OperatorId id, String name, String access, String file) {
+public record CreatedOperatorCredential(OperatorId id, String name, String role, String file) {
     static CreatedOperatorCredential of(CreateOperatorResponse created, OperatorCredential credential) {
         OperatorCredentialFile file = new OperatorCredentialFile(
-                created.cluster(), created.managers(), created.authority(), credential.reveal());
+                created.cluster(), created.managers(), created.caCertificate(), credential.reveal());
         return new CreatedOperatorCredential(
-                created.id(), created.name(), created.access(), Json.mapper().writeValueAsString(file));
+                created.id(), created.name(), created.role(), Json.mapper().writeValueAsString(file));
     }
 
     @Override

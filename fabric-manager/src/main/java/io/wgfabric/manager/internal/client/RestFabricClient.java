@@ -11,7 +11,7 @@ import io.wgfabric.api.net.PoolUsage;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.AddDeviceRequest;
 import io.wgfabric.api.policy.AccessPolicy;
-import io.wgfabric.api.security.AccessLevel;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.crypto.OperatorCredential;
 import io.wgfabric.core.internal.service.AgentlessDeviceMessages.DeviceImportPreview;
 import io.wgfabric.core.internal.service.AgentlessDeviceMessages.DeviceImportRequest;
@@ -26,7 +26,6 @@ import io.wgfabric.manager.client.model.AuditPage;
 import io.wgfabric.manager.client.model.CreateTokenResponse;
 import io.wgfabric.manager.client.model.DnsResponse;
 import io.wgfabric.manager.client.model.NodeInfo;
-import io.wgfabric.manager.client.model.PairInfo;
 import io.wgfabric.manager.client.model.PolicyExplanation;
 import io.wgfabric.manager.client.model.PolicyImpact;
 import io.wgfabric.manager.client.model.PolicyResponse;
@@ -34,6 +33,7 @@ import io.wgfabric.manager.client.model.PolicyVersionInfo;
 import io.wgfabric.manager.client.model.ProbeResponse;
 import io.wgfabric.manager.client.model.StatusResponse;
 import io.wgfabric.manager.client.model.TokenDetails;
+import io.wgfabric.manager.client.model.TunnelInfo;
 import io.wgfabric.manager.internal.rest.messages.ApiRequests.AddDnsRecordRequest;
 import io.wgfabric.manager.internal.rest.messages.ApiRequests.AddPoolRequest;
 import io.wgfabric.manager.internal.rest.messages.ApiRequests.CreateOperatorRequest;
@@ -156,8 +156,8 @@ public final class RestFabricClient implements FabricClient {
     }
 
     @Override
-    public ManagerResponse<List<PairInfo>> listPairs(String node) {
-        return list(nodePath(node) + "/pairs", PairInfo.class);
+    public ManagerResponse<List<TunnelInfo>> listPairs(String node) {
+        return list(nodePath(node) + "/tunnels", TunnelInfo.class);
     }
 
     @Override
@@ -406,7 +406,7 @@ public final class RestFabricClient implements FabricClient {
      * Creates a credential for calling the REST API. The secret is generated locally, and the managers receive only its
      * hash. Admins only.
      */
-    public ManagerResponse<CreatedOperatorCredential> createOperator(String name, AccessLevel access) {
+    public ManagerResponse<CreatedOperatorCredential> createOperator(String name, OperatorRole access) {
         OperatorCredential credential = OperatorCredential.generate();
         CreateOperatorRequest request =
                 new CreateOperatorRequest(credential.id(), name, access.text(), credential.hash());
@@ -438,7 +438,7 @@ public final class RestFabricClient implements FabricClient {
 
     /** Reports whether {@link #setIdentityProvider} would change anything, including the secret. Admins only. */
     public ManagerResponse<IdentityProviderResponse> compareIdentityProvider(IdentityProviderSettings settings) {
-        return call("PUT", "/v1/identity-provider?dryRun=true", settings, IdentityProviderResponse.class);
+        return call("PUT", "/v1/identity-provider?dry-run=true", settings, IdentityProviderResponse.class);
     }
 
     /** Makes one manager test its connection to the identity provider and the client's credentials. */

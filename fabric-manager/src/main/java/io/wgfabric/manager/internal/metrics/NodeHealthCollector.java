@@ -111,11 +111,11 @@ public final class NodeHealthCollector implements MultiCollector {
         return switch (condition) {
             case TUNNEL_DOWN -> report.flatMap(Heartbeat::tunnelDownReason).isPresent();
             case UNFILTERED ->
-                report.map(Heartbeat::open).isPresent()
+                report.map(Heartbeat::filterError).isPresent()
                         && view.cluster().flatMap(Cluster::accessPolicy).isPresent();
             case SUBNET_UNREACHABLE ->
-                report.map(Heartbeat::carrying).stream()
-                        .flatMap(forwarding -> forwarding.unreachable().stream())
+                report.map(Heartbeat::forwarding).stream()
+                        .flatMap(forwarding -> forwarding.unreachableSubnets().stream())
                         .anyMatch(node.routing().approved()::contains);
             case NETMAP_DRIFT -> report.isPresent() && drift.describe(id) != null;
             case NETMAP_REJECTED -> drift.hasRejectedRecently(id, presence.now());

@@ -73,7 +73,7 @@ public final class NodeLifecycleMetrics {
                         .ifPresent(node -> joins(node.role()).increment());
             } else if (event instanceof Event.NodeChanged changed) {
                 recordRotationIfEnded(changed.node(), transition);
-            } else if (event instanceof Event.NodeLeft left) {
+            } else if (event instanceof Event.NodeRemoved left) {
                 transition.after().removedNode(left.node()).ifPresent(this::recordDeparture);
                 recordRotationIfEnded(left.node(), transition);
             }
@@ -92,13 +92,13 @@ public final class NodeLifecycleMetrics {
         }
 
         Duration duration =
-                Duration.between(rotation.began(), transition.after().time());
+                Duration.between(rotation.started(), transition.after().time());
         if (node == null) {
             canceledRotations.record(duration);
             return;
         }
         // An aborted rotation can pass through the last phase too, but leaves the node with its old main key.
-        boolean completed = node.keysValidSince().isAfter(rotation.began());
+        boolean completed = node.keysValidSince().isAfter(rotation.started());
         (completed ? completedRotations : abortedRotations).record(duration);
     }
 

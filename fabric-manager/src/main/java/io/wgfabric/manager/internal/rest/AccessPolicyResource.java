@@ -63,7 +63,7 @@ final class AccessPolicyResource {
     private Optional<String> unfilteredReason(Node node) {
         return context.presence()
                 .last(Objects.requireNonNullElse(node.routing().gateway(), node.id()))
-                .flatMap(last -> Optional.ofNullable(last.heartbeat().open()));
+                .flatMap(last -> Optional.ofNullable(last.heartbeat().filterError()));
     }
 
     void show(RestExchange exchange) {

@@ -143,7 +143,7 @@ final class ConnectionExplainer {
                     + " is always allowed, because the cluster itself uses it");
         }
         String warning = heartbeat(target.node())
-                .map(Heartbeat::open)
+                .map(Heartbeat::filterError)
                 .map(reason -> "; however, " + target.text() + " does not enforce the policy: " + reason)
                 .orElse("");
         return denied("no rule allows " + ports + " from " + source.text() + " to " + target.text() + warning);

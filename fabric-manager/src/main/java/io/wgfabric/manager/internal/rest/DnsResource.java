@@ -69,7 +69,7 @@ final class DnsResource {
     }
 
     void setUpstream(RestExchange exchange) {
-        submit(exchange, new Command.SetUpstream(exchange.parseBody(DnsUpstream.class)));
+        submit(exchange, new Command.SetDnsUpstream(exchange.parseBody(DnsUpstream.class)));
     }
 
     private void submit(RestExchange exchange, Command command) {

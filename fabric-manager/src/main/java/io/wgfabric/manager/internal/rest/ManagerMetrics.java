@@ -105,7 +105,7 @@ final class ManagerMetrics implements AutoCloseable {
         gauge(
                 "fabric.audit.rejections.pending",
                 "Number of pending audit log entries for rejected requests",
-                c -> c.refusals().pendingCount());
+                c -> c.rejections().pendingCount());
         counter(
                 "fabric.netmap.drifts",
                 "Number of times a node fell more than " + OutdatedNetmapDetector.GRACE_PERIOD.toSeconds()
@@ -222,7 +222,7 @@ final class ManagerMetrics implements AutoCloseable {
     private static long countUnfilteredNodes(RestApiDependencies context) {
         return context.fabric().view().nodes().stream()
                 .flatMap(node -> context.presence().last(node.id()).stream())
-                .filter(last -> last.heartbeat().open() != null)
+                .filter(last -> last.heartbeat().filterError() != null)
                 .count();
     }
 

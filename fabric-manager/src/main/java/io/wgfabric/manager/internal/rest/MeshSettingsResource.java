@@ -35,11 +35,11 @@ final class MeshSettingsResource {
 
     void update(RestExchange exchange) {
         MeshSettings settings = parseSettings(exchange.parseBody(MeshSettingsRequest.class));
-        support.respondToCommand(exchange, new Command.SetMeshPolicy(settings), 200, this::toResponse);
+        support.respondToCommand(exchange, new Command.SetMeshSettings(settings), 200, this::toResponse);
     }
 
     void setPresharedKeys(RestExchange exchange) {
-        boolean enabled = exchange.parseBody(SetPresharedKeysRequest.class).on();
+        boolean enabled = exchange.parseBody(SetPresharedKeysRequest.class).enabled();
         CompletionStage<?> change = context.preshared().set(exchange.actor(), exchange.requestId(), enabled);
         support.respondAsync(
                 exchange, change, 200, keys -> toResponse(context.fabric().view()));
@@ -63,7 +63,7 @@ final class MeshSettingsResource {
                         .filter(node -> node.isActive() && node.isHub() && presence.hasTunnel(node.id()))
                         .map(Node::name)
                         .toList(),
-                preshared.on(),
+                preshared.enabled(),
                 view.nodes().stream()
                         .filter(node -> node.isActive() && !node.isDevice() && presence.hasTunnel(node.id()))
                         .filter(node -> !node.keys().equals(node.keys().withGeneration(preshared.activeGeneration())))

@@ -79,7 +79,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
      * The message that tells a node why it lost access to the cluster. It ends the netmap stream and carries the state
      * version. A node that knows a newer version ignores it.
      */
-    private record NodeExcludedMessage(String gone, long epoch, Revision revision) {}
+    private record NodeExcludedMessage(String excluded, long epoch, Revision revision) {}
 
     private final RestApiDependencies context;
     private final Set<NetmapStream> streams = ConcurrentHashMap.newKeySet();
@@ -137,7 +137,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
 
     /** Returns the version number of the CA that issued a verified certificate. It is 1 until the first CA rotation. */
     int caGenerationOf(X509Certificate certificate) {
-        SigningKeyVersions cas = context.fabric().view().signingKeyGenerations(SigningKeyType.AUTHORITY);
+        SigningKeyVersions cas = context.fabric().view().signingKeyGenerations(SigningKeyType.CA);
         return cas.newest() == 1 ? 1 : context.keyring().trustBundle().generationOf(certificate);
     }
 
@@ -329,7 +329,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
                 && view.node(node).filter(NetmapUpdateSender::isActivePlainPeer).isPresent()
                 && context.presence()
                         .last(node)
-                        .filter(last -> last.heartbeat().hasOnlyIdlePairs())
+                        .filter(last -> last.heartbeat().hasOnlyIdleTunnels())
                         .isPresent();
     }
 
@@ -410,7 +410,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
             long nanos = System.nanoTime();
             FabricStateView view = context.fabric().view();
             int oldestCaGeneration =
-                    view.signingKeyGenerations(SigningKeyType.AUTHORITY).oldest();
+                    view.signingKeyGenerations(SigningKeyType.CA).oldest();
 
             for (NetmapStream stream : streams) {
                 if (stream.isExpired(now)) {

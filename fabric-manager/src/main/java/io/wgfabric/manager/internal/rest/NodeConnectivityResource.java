@@ -5,8 +5,8 @@ import io.wgfabric.api.internal.TunnelStatus;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
-import io.wgfabric.manager.client.model.PairInfo;
 import io.wgfabric.manager.client.model.ProbeResponse;
+import io.wgfabric.manager.client.model.TunnelInfo;
 import io.wgfabric.manager.internal.rest.messages.ApiResponses.NodeTunnelReports;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
@@ -45,7 +45,7 @@ final class NodeConnectivityResource {
         support.respondToRead(exchange, support.readForCaller(exchange), read -> {
             FabricStateView view = read.view();
             Stream<TunnelStatus> reports = activePairs(view, NodeResource.find(view, idOrName)).stream();
-            return exchange.page(read, reports, report -> report.other().text(), report -> row(view, report));
+            return exchange.page(read, reports, report -> report.peer().text(), report -> row(view, report));
         });
     }
 
@@ -81,7 +81,7 @@ final class NodeConnectivityResource {
     private static ProbeResponse toResponse(FabricStateView view, Node peer, ProbeResult result) {
         TunnelStatus tunnel = result.tunnel();
         return new ProbeResponse(
-                result.answered(), tunnel != null && tunnel.other().equals(peer.id()) ? row(view, tunnel) : null);
+                result.reachable(), tunnel != null && tunnel.peer().equals(peer.id()) ? row(view, tunnel) : null);
     }
 
     void recordProbeResult(RestExchange exchange) {
@@ -101,26 +101,26 @@ final class NodeConnectivityResource {
 
     /** An offline node's own reports are outdated, and a path through a hub does not show that its far end is alive. */
     private TunnelStatus withPresence(Node reporter, TunnelStatus report) {
-        boolean unreachable = isOffline(reporter.id()) || (report.via() != null && isOffline(report.other()));
-        return unreachable ? TunnelStatus.unreachable(report.other()) : report;
+        boolean unreachable = isOffline(reporter.id()) || (report.via() != null && isOffline(report.peer()));
+        return unreachable ? TunnelStatus.unreachable(report.peer()) : report;
     }
 
     private List<TunnelStatus> activePairs(FabricStateView view, Node node) {
         return node.isActive()
                 ? context.presence().pairs(node.id()).stream()
                         .filter(report ->
-                                view.node(report.other()).filter(Node::isActive).isPresent())
+                                view.node(report.peer()).filter(Node::isActive).isPresent())
                         .map(report -> withPresence(node, report))
                         .toList()
                 : List.of();
     }
 
-    private static PairInfo row(FabricStateView view, TunnelStatus report) {
+    private static TunnelInfo row(FabricStateView view, TunnelStatus report) {
         NodeId via = report.via();
         TunnelStatus.Transport transport = report.transport();
-        return new PairInfo(
-                report.other(),
-                view.node(report.other()).orElseThrow().name(),
+        return new TunnelInfo(
+                report.peer(),
+                view.node(report.peer()).orElseThrow().name(),
                 report.path().text(),
                 via == null ? null : view.node(via).map(Node::name).orElse(null),
                 report.handshakeSeconds(),

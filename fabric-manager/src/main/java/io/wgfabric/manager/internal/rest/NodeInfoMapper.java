@@ -40,7 +40,7 @@ final class NodeInfoMapper {
                 node,
                 describeStatus(node, context, last),
                 last.map(beat -> beat.at().truncatedTo(ChronoUnit.MILLIS)).orElse(null),
-                last.map(beat -> heartbeatInfo(beat.heartbeat(), drift, beat.from()))
+                last.map(beat -> heartbeatInfo(beat.heartbeat(), drift, beat.remoteAddress()))
                         .orElse(null),
                 null,
                 stale);
@@ -89,7 +89,8 @@ final class NodeInfoMapper {
             return new NodeStatus(status, recorded.since(), recorded.cause(), recorded.until(), by);
         }
         String receivedBy = lastHeartbeat
-                .map(last -> "manager " + (last.by() == null ? context.self().text() : last.by()))
+                .map(last ->
+                        "manager " + (last.receivedBy() == null ? context.self().text() : last.receivedBy()))
                 .orElse(null);
         Instant silentSince = presence.silentSince(node.id());
         return switch (presence.status(node.id())) {
@@ -141,7 +142,7 @@ final class NodeInfoMapper {
             @Nullable Boolean stale) {
         KeyRotation keyRotation = node.rotation();
         Long grace = node.ephemeral() ? node.gracePeriod().toSeconds() : null;
-        List<Prefix> advertised = node.routing().offered();
+        List<Prefix> advertised = node.routing().advertised();
         List<Prefix> approved = node.routing().approved();
         return new NodeInfo(
                 node.id(),
@@ -176,10 +177,10 @@ final class NodeInfoMapper {
         return new HeartbeatInfo(
                 heartbeat.applied(),
                 drift,
-                heartbeat.refused(),
+                heartbeat.rejectedNetmaps(),
                 heartbeat.version(),
                 heartbeat.backend(),
-                heartbeat.open(),
+                heartbeat.filterError(),
                 heartbeat.peers(),
                 from,
                 heartbeat.traffic());

@@ -56,13 +56,13 @@ final class NodeJoinResource {
 
     private static JoinRequest parseRequest(RestExchange exchange) {
         JoinRequest request = exchange.parseBody(JoinRequest.class);
-        if (request.request() == null
+        if (request.requestId() == null
                 || request.token() == null
                 || request.role() == null
                 || request.keys() == null
                 || request.endpoints() == null
                 || request.certificateRequest() == null) {
-            throw invalid("join request is missing a required field; it needs 'request', 'token', 'role', 'keys',"
+            throw invalid("join request is missing a required field; it needs 'requestId', 'token', 'role', 'keys',"
                     + " 'endpoints' and 'certificateRequest'");
         }
         return request;

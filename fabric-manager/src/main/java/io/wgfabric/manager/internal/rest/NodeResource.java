@@ -145,14 +145,14 @@ final class NodeResource {
             Heartbeat heartbeat = exchange.parseBody(Heartbeat.class).withOnDemand(onDemand);
             duty = new RouteFailoverPlanner(context.fabric().view(), context.presence())
                     .monitoringFor(member.node(), !support.isLeaderless());
-            Heartbeat.ForwardingReport carrying = heartbeat.carrying();
+            Heartbeat.ForwardingReport carrying = heartbeat.forwarding();
             boolean reportTrusted = carrying == null
                     || (duty != null
                             && (member.node().isGateway() || carrying.devices().isEmpty()));
-            String source = member.actor().from();
+            String source = member.actor().remoteAddress();
             context.presence()
                     .recordHeartbeat(node, source, reportTrusted ? heartbeat : heartbeat.withoutForwardingReport());
-            context.cloneDetector().onHeartbeat(node, exchange.header(Heartbeat.PROGRAM_HEADER), source);
+            context.cloneDetector().onHeartbeat(node, exchange.header(Heartbeat.INSTANCE_HEADER), source);
             if (onDemand) {
                 staticPeers = staticPeerList.of(member.node(), context.fabric().view());
             } else {
@@ -166,7 +166,7 @@ final class NodeResource {
                     && !RouteFailoverPlanner.mayNeedMonitoring(member.node())
                     && broadcaster.requestProbes(
                             node,
-                            heartbeat.hasOnlyIdlePairs()
+                            heartbeat.hasOnlyIdleTunnels()
                                     ? NetmapStreamKeepalive.Mode.IDLE
                                     : NetmapStreamKeepalive.Mode.ACTIVE);
             // A TLS handshake for each heartbeat of an idle node would cost more than all the rest.
@@ -178,7 +178,7 @@ final class NodeResource {
 
     void publishKey(RestExchange exchange) {
         PublishKeyRequest body = exchange.parseBody(PublishKeyRequest.class);
-        update(exchange, node -> new InternalCommand.PublishKey(node, body.plane(), body.key()));
+        update(exchange, node -> new InternalCommand.PublishKey(node, body.slot(), body.key()));
     }
 
     void presharedKeys(RestExchange exchange) {
@@ -268,14 +268,14 @@ final class NodeResource {
         SetRoutesRequest body = exchange.parseBody(SetRoutesRequest.class);
         update(
                 exchange,
-                node -> node.routing().offered().equals(body.networks()),
-                node -> new InternalCommand.OfferRoutes(node, body.networks()));
+                node -> node.routing().advertised().equals(body.routes()),
+                node -> new InternalCommand.AdvertiseRoutes(node, body.routes()));
     }
 
     void approveRoutes(RestExchange exchange) {
         SetRoutesRequest body = exchange.parseBody(SetRoutesRequest.class);
         boolean sameSite = exchange.booleanParam("same-site");
-        update(exchange, node -> new Command.ApproveRoutes(node, body.networks(), sameSite));
+        update(exchange, node -> new Command.ApproveRoutes(node, body.routes(), sameSite));
     }
 
     void release(RestExchange exchange) {

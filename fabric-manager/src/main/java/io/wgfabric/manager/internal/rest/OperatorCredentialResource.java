@@ -77,7 +77,7 @@ final class OperatorCredentialResource {
         return new CreateOperatorResponse(
                 operator.id(),
                 operator.name(),
-                operator.access().text(),
+                operator.role().text(),
                 keyring.cluster(),
                 view.managers().stream()
                         .filter(Node::isActive)

@@ -32,7 +32,7 @@ public record RestApiDependencies(
         RelayKeyIssuer relayKeys,
         AgentlessDeviceService devices,
         NetmapPublisher netmaps,
-        RejectedRequestAuditor refusals,
+        RejectedRequestAuditor rejections,
         NodePresenceTracker presence,
         ObservedPeerEndpoints observedEndpoints,
         OutdatedNetmapDetector drift,

@@ -35,13 +35,13 @@ import io.wgfabric.manager.client.model.AuditPage;
 import io.wgfabric.manager.client.model.CreateTokenResponse;
 import io.wgfabric.manager.client.model.DnsResponse;
 import io.wgfabric.manager.client.model.NodeInfo;
-import io.wgfabric.manager.client.model.PairInfo;
 import io.wgfabric.manager.client.model.PolicyExplanation;
 import io.wgfabric.manager.client.model.PolicyImpact;
 import io.wgfabric.manager.client.model.PolicyResponse;
 import io.wgfabric.manager.client.model.ProbeResponse;
 import io.wgfabric.manager.client.model.StatusResponse;
 import io.wgfabric.manager.client.model.TokenDetails;
+import io.wgfabric.manager.client.model.TunnelInfo;
 import io.wgfabric.manager.internal.metrics.MetricsHistory;
 import io.wgfabric.manager.internal.rest.audit.AuditSearch;
 import io.wgfabric.manager.internal.rest.auth.AuthFilter;
@@ -222,12 +222,12 @@ final class RestRouteTable {
                         .parameter(NODE_ID)
                         .query("all", boolean.class, "Return the node even if it was removed.")
                         .returns(NodeInfo.class),
-                route(GET, "/v1/nodes/{id}/pairs", pairs::listForNode, VIEWER, MANAGER, ITSELF)
+                route(GET, "/v1/nodes/{id}/tunnels", pairs::listForNode, VIEWER, MANAGER, ITSELF)
                         .named(ApiTag.MESH, "listNodeTunnels")
                         .describedAs(
                                 "Lists a node's tunnels that are not idle, as reported by that node, ordered by peer ID.")
                         .parameter(NODE_ID)
-                        .returnsPage(PairInfo.class),
+                        .returnsPage(TunnelInfo.class),
                 route(POST, "/v1/nodes/{id}/probe", pairs::probe, VIEWER, MANAGER)
                         .named(ApiTag.MESH, "probeTunnel")
                         .describedAs("Makes a node ping a peer through their tunnel. Takes up to 10 seconds.")
@@ -270,7 +270,7 @@ final class RestRouteTable {
                         .returns(CertificateResponse.class)
                         // A retry issues another certificate with its own serial number, and either one works.
                         .withoutIdempotencyKey(),
-                route(PUT, "/v1/nodes/{id}/reach", nodes::updateEndpoints, ITSELF)
+                route(PUT, "/v1/nodes/{id}/endpoints", nodes::updateEndpoints, ITSELF)
                         .named(ApiTag.AGENT, "updateEndpoints")
                         .describedAs("Updates the endpoints at which a node is reachable.")
                         .parameter(NODE_ID)
@@ -327,7 +327,7 @@ final class RestRouteTable {
                         .parameter(NODE_ID)
                         .accepts(SetIpv6Request.class)
                         .returns(NodeInfo.class),
-                route(PUT, "/v1/nodes/{id}/offered-routes", nodes::advertiseRoutes, ITSELF)
+                route(PUT, "/v1/nodes/{id}/advertised-routes", nodes::advertiseRoutes, ITSELF)
                         .named(ApiTag.AGENT, "advertiseRoutes")
                         .describedAs("Sets the subnet routes that a node advertises.")
                         .parameter(NODE_ID)
@@ -396,7 +396,7 @@ final class RestRouteTable {
                         .named(ApiTag.MESH, "getMeshSettings")
                         .describedAs("Returns the topology, hubs, automatic key rotation interval and PSK setting.")
                         .returns(ApiResponses.MeshResponse.class),
-                route(GET, "/v1/mesh/pairs", pairs::listForMesh, VIEWER, MANAGER)
+                route(GET, "/v1/mesh/tunnels", pairs::listForMesh, VIEWER, MANAGER)
                         .named(ApiTag.MESH, "listTunnelReports")
                         .describedAs(
                                 "Lists each node's tunnels that are not idle, in compact form, ordered by node ID.")
@@ -523,7 +523,7 @@ final class RestRouteTable {
                         .named(ApiTag.OPERATORS, "setIdentityProvider")
                         .describedAs("Sets the identity provider. Role changes apply"
                                 + " immediately, including to open sessions.")
-                        .query("dryRun", boolean.class, "Only report whether the request would change anything.")
+                        .query("dry-run", boolean.class, "Only report whether the request would change anything.")
                         .accepts(ApiRequests.IdentityProviderSettings.class)
                         .returns(ApiResponses.IdentityProviderResponse.class),
                 route(DELETE, "/v1/identity-provider", provider::remove, ADMIN)
@@ -569,7 +569,7 @@ final class RestRouteTable {
                         .parameter(path("length", int.class, "Prefix length of the pool.")),
                 route(GET, "/v1/ipam/addresses", addresses::listAddresses, VIEWER, MANAGER)
                         .named(ApiTag.IPAM, "listAddresses")
-                        .describedAs("Lists the addresses that are leased, reserved or in cool-down (recently"
+                        .describedAs("Lists the addresses that are leased, reserved or in cooldown (recently"
                                 + " released and not yet reusable), in ascending order.")
                         .returnsPage(AddressAllocationInfo.class),
                 route(POST, "/v1/ipam/reservations", addresses::reserve, OPERATOR, MANAGER)
@@ -632,7 +632,7 @@ final class RestRouteTable {
                         .named(ApiTag.CLUSTER, "getStatus")
                         .describedAs("Returns a summary of the cluster status.")
                         .query(
-                                "exact",
+                                "digest",
                                 boolean.class,
                                 "Compute a hash of the replicated state at the current"
                                         + " revision, for comparing managers. Admins only.")

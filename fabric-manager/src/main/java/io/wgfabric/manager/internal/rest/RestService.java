@@ -91,7 +91,7 @@ public final class RestService implements RequestHandler, AutoCloseable {
         WebUiSessionStore sessions = new WebUiSessionStore(context.clock());
         oidc = new OidcAuthenticator(new IdentityProviderStore(context.fabric(), context.keyring()), context.clock());
         auth = new AuthFilter(
-                context.fabric(), trust, context.refusals(), anonymousLimiter, sessions, oidc, context.clock());
+                context.fabric(), trust, context.rejections(), anonymousLimiter, sessions, oidc, context.clock());
         broadcaster = new NetmapUpdateSender(context, stallTimeout, maxStreams);
         relay = new Relay(
                 context.fabric()::view, context.relayKeys(), Relay.DEFAULT_BYTES_PER_SECOND, broadcaster::sendDeferred);

@@ -67,10 +67,11 @@ final class SigningKeyResource {
     }
 
     private SigningKeyInfo row(SigningKeyType key, SigningKeyVersions keys, FabricStateView view) {
-        Integer outdatedNodes = key == SigningKeyType.AUTHORITY ? countOutdatedNodes(keys.used(), view) : null;
-        State state = keys.isStable() ? State.AT_REST : keys.used() < keys.newest() ? State.NEXT_KNOWN : State.OLD_KEPT;
+        Integer outdatedNodes = key == SigningKeyType.CA ? countOutdatedNodes(keys.active(), view) : null;
+        State state =
+                keys.isStable() ? State.STABLE : keys.active() < keys.newest() ? State.PUBLISHING : State.RETIRING;
         return new SigningKeyInfo(
-                key.text(), state.text(), keys.oldest(), keys.used(), keys.newest(), keys.since(), outdatedNodes);
+                key.text(), state.text(), keys.oldest(), keys.active(), keys.newest(), keys.since(), outdatedNodes);
     }
 
     /**
@@ -82,7 +83,7 @@ final class SigningKeyResource {
                 .filter(node -> !node.isDevice())
                 .map(node -> context.presence().last(node.id()))
                 .filter(last -> last.isEmpty()
-                        || !activeGeneration.equals(last.get().heartbeat().authority()))
+                        || !activeGeneration.equals(last.get().heartbeat().caGeneration()))
                 .count();
     }
 }

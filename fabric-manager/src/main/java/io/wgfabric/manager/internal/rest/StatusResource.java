@@ -11,7 +11,7 @@ import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.node.ManagerEndpoints;
-import io.wgfabric.api.security.AccessLevel;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
@@ -73,9 +73,9 @@ final class StatusResource {
     }
 
     void status(RestExchange exchange) {
-        boolean exact = exchange.booleanParam("exact")
+        boolean exact = exchange.booleanParam("digest")
                 && exchange.caller() instanceof ApiCallerIdentity.ApiUser user
-                && user.access() == AccessLevel.ADMIN;
+                && user.access() == OperatorRole.ADMIN;
         support.respondToRead(
                 exchange, support.readForCaller(exchange), read -> toResponse(read, exact, exchange.caller()));
     }
@@ -95,7 +95,7 @@ final class StatusResource {
                         .map(StatusResource::ref)
                         .orElseThrow(() -> unavailable("this manager is no longer a member of the cluster")),
                 leader(view, log).map(StatusResource::ref).orElse(null),
-                cluster.level(),
+                cluster.featureLevel(),
                 cluster.epoch(),
                 view.sealingKeyState().generation(),
                 view.revision(),
@@ -234,7 +234,7 @@ final class StatusResource {
         return new SetTimeResponse(
                 event.before(),
                 event.now(),
-                event.letIn().stream()
+                event.releasedEarly().stream()
                         .flatMap(id -> view.node(id).map(Node::name).stream())
                         .toList());
     }
@@ -251,7 +251,7 @@ final class StatusResource {
         boolean nodes = exchange.booleanParam("nodes");
         support.respondToRead(exchange, read -> {
             FabricStateView view = read.view();
-            return audit(read, nodes ? view.routineAudit() : view.audit(), after, limit);
+            return audit(read, nodes ? view.nodeAudit() : view.audit(), after, limit);
         });
     }
 

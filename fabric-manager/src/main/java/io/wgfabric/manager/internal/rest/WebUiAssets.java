@@ -53,7 +53,7 @@ final class WebUiAssets {
             "tokens.js",
             "addresses.js",
             "access.js",
-            "trouble.js",
+            "issues.js",
             "routes.js",
             "names.js",
             "operators.js",

@@ -66,9 +66,10 @@ public final class BackupRestorer {
         Backup backup = Backup.parse(contents);
         Backup.Header header = backup.header();
         if (keyFile == null) {
-            throw new IOException("cannot decrypt the backup without its key (fingerprint " + header.sealedUnder()
-                    + "); copy the sealing.key file from a manager of cluster " + header.cluster()
-                    + " and pass it with --backup-key");
+            throw new IOException(
+                    "cannot decrypt the backup without its key (fingerprint " + header.sealingKeyFingerprint()
+                            + "); copy the sealing.key file from a manager of cluster " + header.cluster()
+                            + " and pass it with --backup-key");
         }
         byte[] key = SealingKeyFile.open(keyFile, passphrase).sealingKey();
         BackupRestorer restorer = new BackupRestorer(header, backup.open(new SecretCipher(key)), key);

@@ -4,8 +4,8 @@ import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.security.AccessLevel;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.crypto.OperatorCredential;
 import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
 import io.wgfabric.core.internal.manager.ClusterKeyring;
@@ -44,7 +44,7 @@ final class ClusterBootstrap {
         ClusterId cluster = ClusterId.of(random.nextLong());
         SecretCipher sealer = new SecretCipher(sealingKey);
         OperatorCredential admin = OperatorCredential.generate();
-        Operator operator = new Operator(admin.id(), "admin", AccessLevel.ADMIN, admin.hash());
+        Operator operator = new Operator(admin.id(), "admin", OperatorRole.ADMIN, admin.hash());
         BootstrapCluster bootstrap = ClusterKeyring.bootstrap(cluster, pools, sealer, operator, clock.instant());
         try (FabricStateReplica scratch = FabricStateReplica.open(new InMemoryReplicatedLog(), clock)) {
             BootstrapCommandSubmitter.submit(scratch, ACTOR, "init:bootstrap", bootstrap);

@@ -68,7 +68,7 @@ public final class ManagerApiClientFactory {
     }
 
     private static Supplier<TrustBundle> trustBundleOf(OperatorCredentialFile operator) {
-        TrustBundle trustBundle = TrustBundle.of(Certificates.decode(operator.authority()));
+        TrustBundle trustBundle = TrustBundle.of(Certificates.decode(operator.caCertificate()));
         return () -> trustBundle;
     }
 

@@ -127,7 +127,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
     void start() {
         FabricStateReplica fabric = context.fabric();
         NodePresenceTracker presence = context.presence();
-        RejectedRequestAuditor refusals = context.refusals();
+        RejectedRequestAuditor refusals = context.rejections();
         executor.execute(this::runControlLoop);
         schedule(
                 FLUSH_INTERVAL,

@@ -45,7 +45,7 @@ final class ManagerCredentials {
 
     /** Updates the trusted CA certificates from the given cluster state. Cheap if the CAs are unchanged. */
     void updateTrustBundle(FabricStateView view) {
-        SigningKeyVersions keys = view.signingKeyGenerations(SigningKeyType.AUTHORITY);
+        SigningKeyVersions keys = view.signingKeyGenerations(SigningKeyType.CA);
         if (view.cluster().isPresent() && !keys.equals(lastSigningKeys)) {
             trustIfNewer(TrustBundle.of(Netmap.caCertificates(view)));
             lastSigningKeys = keys;

@@ -145,7 +145,7 @@ final class ManagerLauncher {
         keyFile.replace(sealingKey.toArray());
         Netmap netmap = node.restoreNetmap(environment.clock());
         directory.saveEpoch(
-                new DataDirectory.EpochState(netmap.epoch(), directory.epoch().begun(), null));
+                new DataDirectory.EpochState(netmap.epoch(), directory.epoch().logCreated(), null));
         // Persist all manager addresses now, because a recovery may exclude this manager before it learns them from
         // the log.
         directory.saveManagers(new DataDirectory.ManagerAddresses(response.replication(), netmap.managerApis()));
@@ -328,7 +328,7 @@ final class ManagerLauncher {
             ManagerAddressBook addressBook = loadAddressBook(directory, identity.node(), environment.clock());
             fabric = new RaftReplicaLauncher(identity.cluster(), identity.node(), credentials, addressBook)
                     .open(epoch.number(), settings, directory, environment);
-            if (!epoch.begun()) {
+            if (!epoch.logCreated()) {
                 directory.saveEpoch(epoch.withLog());
             }
             ManagerServer server = serveWhenCurrent(
@@ -390,11 +390,11 @@ final class ManagerLauncher {
      * lost. A manager must not rejoin under its old ID without the entries that it acknowledged.
      */
     private static void requireIntact(DataDirectory directory, DataDirectory.EpochState epoch) throws IOException {
-        if (epoch.recovering() != null) {
+        if (epoch.pendingRecovery() != null) {
             throw new IOException("cluster recovery in " + directory.root() + " was interrupted;"
                     + " finish it with 'fabric server recover --data " + directory.root() + " --yes'");
         }
-        if (epoch.begun() && !directory.hasLog()) {
+        if (epoch.logCreated() && !directory.hasLog()) {
             throw new IOException("the Raft log is missing from " + directory.root()
                     + ", so this manager cannot rejoin safely; remove it with 'fabric node remove'"
                     + " on another manager, then delete the directory and join with a new token");

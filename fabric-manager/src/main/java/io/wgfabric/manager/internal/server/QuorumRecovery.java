@@ -128,7 +128,7 @@ public final class QuorumRecovery implements AutoCloseable {
                 .filter(candidate -> candidate.isManager() && candidate.isActive())
                 .orElseThrow(() -> new IOException("this node is not an active manager as of revision "
                         + view.revision() + "; recover on another manager or restore a backup"));
-        boolean inProgress = epoch.recovering() != null;
+        boolean inProgress = epoch.pendingRecovery() != null;
         return new RecoveryPlan(
                 view.cluster().orElseThrow().id(),
                 node.name(),
@@ -248,14 +248,14 @@ public final class QuorumRecovery implements AutoCloseable {
     }
 
     Revision commitEpoch() throws IOException {
-        PendingRecovery pending = Objects.requireNonNull(directory.epoch().recovering());
+        PendingRecovery pending = Objects.requireNonNull(directory.epoch().pendingRecovery());
         NodeId self = identity.node();
         ManagerCredentials credentials = ManagerCredentials.of(directory.identityStore());
         RaftReplicaLauncher launcher =
                 new RaftReplicaLauncher(identity.cluster(), self, credentials, new ManagerAddressBook(self));
         try (FabricStateReplica fabric = launcher.open(plan.epoch(), settings, directory, environment)) {
             RecoverCluster recover = new RecoverCluster(plan.epoch(), self, pending.reason());
-            BootstrapCommandSubmitter.submit(fabric, Actor.system(pending.who()), "recover:" + plan.epoch(), recover);
+            BootstrapCommandSubmitter.submit(fabric, Actor.system(pending.actor()), "recover:" + plan.epoch(), recover);
             return fabric.view().revision();
         }
     }

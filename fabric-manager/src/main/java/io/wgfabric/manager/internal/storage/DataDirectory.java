@@ -118,14 +118,14 @@ public final class DataDirectory implements AutoCloseable {
     /**
      * The manager's persisted cluster epoch, a number that increases with each disaster recovery.
      *
-     * @param begun whether the manager has ever had a log. If so, a missing log means that acknowledged entries were
+     * @param logCreated whether the manager has ever had a log. If so, a missing log means that acknowledged entries were
      *     lost
-     * @param recovering the unfinished recovery to this epoch, or null if there is none
+     * @param pendingRecovery the unfinished recovery to this epoch, or null if there is none
      */
     public record EpochState(
-            long number, boolean begun, @Nullable PendingRecovery recovering) {
+            long number, boolean logCreated, @Nullable PendingRecovery pendingRecovery) {
         public EpochState withLog() {
-            return new EpochState(number, true, recovering);
+            return new EpochState(number, true, pendingRecovery);
         }
     }
 
@@ -133,7 +133,7 @@ public final class DataDirectory implements AutoCloseable {
      * A record of an unfinished quorum recovery. It says who started the recovery and why. A retry reuses both to
      * submit the same command.
      */
-    public record PendingRecovery(String who, String reason) {}
+    public record PendingRecovery(String actor, String reason) {}
 
     /** Returns the path of the admin credential file. Only the first manager has this file. */
     public static Path operatorFile(Path root) {
@@ -326,7 +326,7 @@ public final class DataDirectory implements AutoCloseable {
             return;
         }
         OperatorCredentialFile operator = OperatorCredentialFile.read(file, cipher);
-        if (!Certificates.decode(operator.authority()).equals(activeCa)) {
+        if (!Certificates.decode(operator.caCertificate()).equals(activeCa)) {
             saveOperator(operator.withCa(Certificates.encode(activeCa)));
         }
     }

@@ -24,13 +24,13 @@ import tools.jackson.core.JacksonException;
  * read the file has the credential, so it must be readable only by its owner.
  *
  * @param managers the API addresses, as {@code HOST:PORT}
- * @param authority the DER-encoded cluster CA certificate, either self-signed or cross-signed by the previous CA
+ * @param caCertificate the DER-encoded cluster CA certificate, either self-signed or cross-signed by the previous CA
  * @param signIn the OIDC session of a user, whose credential is short-lived; null for an operator
  */
 public record OperatorCredentialFile(
         ClusterId cluster,
         List<String> managers,
-        Bytes authority,
+        Bytes caCertificate,
         String credential,
         @Nullable OidcSession signIn) {
     /**
@@ -54,8 +54,8 @@ public record OperatorCredentialFile(
     private static final Duration LOCK_TIMEOUT = Duration.ofMinutes(1);
 
     /** Creates a credential file that has no OIDC session. The credential is valid until revoked. */
-    public OperatorCredentialFile(ClusterId cluster, List<String> managers, Bytes authority, String credential) {
-        this(cluster, managers, authority, credential, null);
+    public OperatorCredentialFile(ClusterId cluster, List<String> managers, Bytes caCertificate, String credential) {
+        this(cluster, managers, caCertificate, credential, null);
     }
 
     /**
@@ -126,11 +126,11 @@ public record OperatorCredentialFile(
     }
 
     public OperatorCredentialFile withSession(String newCredential, OidcSession session) {
-        return new OperatorCredentialFile(cluster, managers, authority, newCredential, session);
+        return new OperatorCredentialFile(cluster, managers, caCertificate, newCredential, session);
     }
 
     public OperatorCredentialFile withManagers(List<String> addresses) {
-        return new OperatorCredentialFile(cluster, addresses, authority, credential, signIn);
+        return new OperatorCredentialFile(cluster, addresses, caCertificate, credential, signIn);
     }
 
     /**

@@ -40,7 +40,7 @@ public final class SealingKeyFile {
     /**
      * The JSON format of the key file.
      *
-     * @param managerKey the private key, or null if the file is encrypted and the key is in {@code locked}
+     * @param managerKey the private key, or null if the file is encrypted and the key is in {@code encrypted}
      * @param sealingKey null until the cluster has supplied it, or if the file is encrypted
      */
     @SuppressWarnings("ArrayRecordComponent") // never compared
@@ -48,7 +48,7 @@ public final class SealingKeyFile {
             int version,
             byte @Nullable [] managerKey,
             byte @Nullable [] sealingKey,
-            PassphraseCipher.@Nullable EncryptedSecret locked) {
+            PassphraseCipher.@Nullable EncryptedSecret encrypted) {
         @Override
         public String toString() {
             return "KeyFileContents";
@@ -151,7 +151,7 @@ public final class SealingKeyFile {
             throw new IOException(file + " has unsupported format version " + stored.version() + " (supported: "
                     + VERSION + "); upgrade to a newer release");
         }
-        PassphraseCipher.EncryptedSecret locked = stored.locked();
+        PassphraseCipher.EncryptedSecret locked = stored.encrypted();
         byte[] managerKey = stored.managerKey();
         if (locked != null) {
             return unlock(file, locked, passphrase);

@@ -83,7 +83,7 @@ class AccessPolicyResourceTest extends ManagerTestBase {
         var json = manager.operatorClient()
                 .send("GET", "/v1/policy/explain?from=web-1&to=" + to + "&port=" + port)
                 .json();
-        return json.path("open") + ": " + json.path("why").asString();
+        return json.path("allowed") + ": " + json.path("reason").asString();
     }
 
     private static String unfiltered(TestRestClient admin) throws Exception {

@@ -32,16 +32,16 @@ class AuditSearchTest extends ManagerTestBase {
     void combinesFiltersAcrossBothLogs() throws Exception {
         NodeId node = manager.join("web-1").id();
         manager.join("web-10");
-        manager.submit(new InternalCommand.OfferRoutes(node, List.of(Prefix.parse("192.168.7.0/24"))));
+        manager.submit(new InternalCommand.AdvertiseRoutes(node, List.of(Prefix.parse("192.168.7.0/24"))));
         manager.operatorClient().send("POST", "/v1/nodes/web-1/release");
         manager.submit(new Command.RemoveNode(node, "Lost in transit"));
-        manager.submit(new InternalCommand.RecordRefusal("any", CommandRejection.Reason.NOT_ALLOWED, 3));
+        manager.submit(new InternalCommand.RecordRejection("any", CommandRejection.Reason.NOT_ALLOWED, 3));
         String operator = manager.view().operators().iterator().next().name();
 
-        assertEquals(List.of("remove-node", "release-node", "offer-routes", "join-node"), actions("subject=web-1"));
-        assertEquals(List.of("offer-routes"), actions("nodes=true&subject=" + node));
+        assertEquals(List.of("remove-node", "release-node", "advertise-routes", "join-node"), actions("subject=web-1"));
+        assertEquals(List.of("advertise-routes"), actions("nodes=true&subject=" + node));
         assertEquals(List.of("remove-node", "join-node"), actions("subject=web-1&nodes=false&rejected=false"));
-        assertEquals(List.of("record-refusal", "release-node"), actions("rejected=true"));
+        assertEquals(List.of("record-rejection", "release-node"), actions("rejected=true"));
         assertEquals(List.of("release-node"), actions("subject=web-1&actor=" + operator));
         assertEquals(List.of("remove-node"), actions("text=lost+IN"));
         assertEquals(List.of("join-node", "join-node"), actions("text=web-1&action=join-node"));

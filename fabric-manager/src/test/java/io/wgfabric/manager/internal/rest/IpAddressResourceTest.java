@@ -39,7 +39,7 @@ class IpAddressResourceTest extends ManagerTestBase {
 
         JsonNode row = get("/v1/ipam/addresses").path("items").path(1);
         assertEquals(address, row.path("address").asString());
-        assertEquals("resting", row.path("state").asString());
+        assertEquals("cooldown", row.path("state").asString());
         assertTrue(row.path("usableFrom").isString(), row.toString());
         TestResponse freed = manager.operatorClient().send("DELETE", "/v1/ipam/addresses/" + address);
         assertEquals("free", freed.json().path("state").asString(), freed.body());

@@ -56,10 +56,9 @@ class NoDefaultSecretsTest {
             data = cluster.dataDirectory("m1");
             FabricStateView view = server.fabric().view();
             secrets.put("id", view.cluster().orElseThrow().id().text());
-            secrets.put(
-                    "authority", view.cluster().orElseThrow().caCertificate().hex());
+            secrets.put("ca", view.cluster().orElseThrow().caCertificate().hex());
             view.sealedSecrets().forEach((name, ciphertext) -> secrets.put("sealed " + name, ciphertext.hex()));
-            for (String name : List.of("token-key-1", "config-key-1")) {
+            for (String name : List.of("token-key-1", "netmap-key-1")) {
                 secrets.put(name, view.publicKey(name).orElseThrow().hex());
             }
             for (InterfaceSlot slot : InterfaceSlot.values()) {

@@ -39,9 +39,9 @@ class NodeConnectivityResourceTest extends ManagerTestBase {
 
     private List<String> reportedPairs(NodeId node) throws Exception {
         List<String> pairs = new ArrayList<>();
-        for (JsonNode item : get("/v1/mesh/pairs").path("items")) {
+        for (JsonNode item : get("/v1/mesh/tunnels").path("items")) {
             if (item.path("node").asString().equals(node.text())) {
-                item.path("pairs").forEach(pair -> pairs.add(pair.asString()));
+                item.path("tunnels").forEach(pair -> pairs.add(pair.asString()));
             }
         }
         return pairs;
@@ -59,7 +59,7 @@ class NodeConnectivityResourceTest extends ManagerTestBase {
                         TunnelStatus.relayed(third.id(), right.id(), TunnelStatus.Transport.TLS)));
         manager.clock.advance(Duration.ofSeconds(3));
 
-        JsonNode items = get("/v1/nodes/left/pairs").path("items");
+        JsonNode items = get("/v1/nodes/left/tunnels").path("items");
 
         assertEquals(2, items.size());
         for (JsonNode pair : items) {
@@ -78,28 +78,28 @@ class NodeConnectivityResourceTest extends ManagerTestBase {
     @Test
     void omitsPairsWithInactiveNodes() throws Exception {
         sendHeartbeat(left, List.of(TunnelStatus.direct(right.id(), 1L)));
-        assertEquals(1, get("/v1/nodes/left/pairs").path("items").size());
+        assertEquals(1, get("/v1/nodes/left/tunnels").path("items").size());
 
         TestResponse quarantined =
                 manager.operatorClient().send("POST", "/v1/nodes/right/quarantine", Map.of("reason", "test"));
 
         assertStatus(200, quarantined);
-        assertEquals(0, get("/v1/nodes/left/pairs").path("items").size());
+        assertEquals(0, get("/v1/nodes/left/tunnels").path("items").size());
         assertEquals(List.of(), reportedPairs(left.id()));
     }
 
     @Test
     void limitsPageSize() throws Exception {
-        JsonNode first = get("/v1/mesh/pairs?limit=1");
+        JsonNode first = get("/v1/mesh/tunnels?limit=1");
         assertEquals(1, first.path("items").size());
         JsonNode second =
-                get("/v1/mesh/pairs?limit=1&after=" + first.path("next").asString());
+                get("/v1/mesh/tunnels?limit=1&after=" + first.path("next").asString());
         assertFalse(first.path("items").equals(second.path("items")));
         assertProblem(
                 "invalid",
                 manager.operatorClient()
-                        .send("GET", "/v1/mesh/pairs?limit=" + (NodeConnectivityResource.MAX_NODES + 1)));
-        assertStatus(404, manager.operatorClient().send("GET", "/v1/nodes/nobody/pairs"));
+                        .send("GET", "/v1/mesh/tunnels?limit=" + (NodeConnectivityResource.MAX_NODES + 1)));
+        assertStatus(404, manager.operatorClient().send("GET", "/v1/nodes/nobody/tunnels"));
     }
 
     @Test
@@ -110,7 +110,7 @@ class NodeConnectivityResourceTest extends ManagerTestBase {
                     .send(
                             "POST",
                             "/v1/heartbeat",
-                            "{\"epoch\":1,\"applied\":0,\"settled\":0,\"version\":\"1\",\"backend\":\"test\",\"peers\":0,\"pairs\":"
+                            "{\"epoch\":1,\"applied\":0,\"converged\":0,\"version\":\"1\",\"backend\":\"test\",\"peers\":0,\"tunnels\":"
                                     + pairs + "}");
             assertEquals("invalid", rejected.slug(), pairs);
         }
@@ -123,7 +123,7 @@ class NodeConnectivityResourceTest extends ManagerTestBase {
         sendHeartbeat(hub, List.of());
         sendHeartbeat(left, List.of());
         sendHeartbeat(right, List.of(TunnelStatus.viaHub(left.id(), hub.id())));
-        assertEquals("hub", get("/v1/nodes/right/pairs").at("/items/0/path").asString());
+        assertEquals("hub", get("/v1/nodes/right/tunnels").at("/items/0/path").asString());
 
         manager.clock.advance(Timing.OFFLINE_AFTER);
         sendHeartbeat(left, List.of(TunnelStatus.viaHub(right.id(), hub.id())));
@@ -136,8 +136,8 @@ class NodeConnectivityResourceTest extends ManagerTestBase {
     void nodeCanMarkOnlyItselfUnhealthy() throws Exception {
         manager.clock.freeze();
         String body = """
-                {"epoch":1,"applied":0,"settled":0,"version":"1","backend":"test","peers":0,
-                 "pairs":["%s -"],"failure":"no such device"}""".formatted(right.id());
+                {"epoch":1,"applied":0,"converged":0,"version":"1","backend":"test","peers":0,
+                 "tunnels":["%s -"],"failure":"no such device"}""".formatted(right.id());
         assertStatus(200, manager.clientFor(left).send("POST", "/v1/heartbeat", body));
 
         assertEquals("offline", get("/v1/nodes/left").path("status").asString());

@@ -51,7 +51,7 @@ class NodeJoinResourceTest extends ManagerTestBase {
         JoinResponse joinResponse = peer.joinResponse();
 
         ClusterTrustManager anyNode = new ClusterTrustManager(
-                () -> TrustBundle.of(joinResponse.authorities()), joinResponse.cluster(), id -> true, manager.clock);
+                () -> TrustBundle.of(joinResponse.trustBundle()), joinResponse.cluster(), id -> true, manager.clock);
         assertEquals(
                 peer.id(),
                 anyNode.verify(Certificates.decode(joinResponse.certificate())).node());
@@ -156,10 +156,10 @@ class NodeJoinResourceTest extends ManagerTestBase {
                 RejectedRequestAuditor.MAX_AUDITED_PER_TOKEN,
                 auditEntries("join-node", "token-used-up").size(),
                 "the first rejections should be audited individually");
-        manager.context.refusals().flush(manager.context.fabric(), "test");
+        manager.context.rejections().flush(manager.context.fabric(), "test");
         await().untilAsserted(() -> assertEquals(
                 List.of("rejected " + excess + " times: token-used-up"),
-                auditEntries("record-refusal", "accepted").stream()
+                auditEntries("record-rejection", "accepted").stream()
                         .map(AuditEntry::detail)
                         .filter(detail -> detail.endsWith("token-used-up"))
                         .toList()));
@@ -173,7 +173,7 @@ class NodeJoinResourceTest extends ManagerTestBase {
 
     private List<AuditEntry> auditEntries(String action, String outcome) {
         FabricStateView view = manager.view();
-        return Stream.concat(view.audit().stream(), view.routineAudit().stream())
+        return Stream.concat(view.audit().stream(), view.nodeAudit().stream())
                 .filter(entry ->
                         entry.action().equals(action) && entry.outcome().equals(outcome))
                 .toList();

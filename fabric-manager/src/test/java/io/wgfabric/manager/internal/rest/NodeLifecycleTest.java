@@ -107,7 +107,7 @@ class NodeLifecycleTest extends ManagerTestBase {
 
             assertStatus(204, manager.operatorClient().send("DELETE", "/v1/nodes/new"));
 
-            assertTrue(nextMessage(lines).path("gone").asString().startsWith("removed"));
+            assertTrue(nextMessage(lines).path("excluded").asString().startsWith("removed"));
         }
     }
 
@@ -187,11 +187,11 @@ class NodeLifecycleTest extends ManagerTestBase {
         JsonNode row = get("/v1/tokens/" + token.path("id").asString());
 
         assertEquals(1, row.path("nodes").size());
-        assertEquals(2, row.path("lineage").size());
-        JsonNode removed = row.path("lineage").get(0);
+        assertEquals(2, row.path("joinedNodes").size());
+        JsonNode removed = row.path("joinedNodes").get(0);
         assertEquals("first", removed.path("name").asString());
         assertTrue(removed.has("removed"));
-        assertFalse(row.path("lineage").get(1).has("removed"));
+        assertFalse(row.path("joinedNodes").get(1).has("removed"));
     }
 
     @Test
@@ -247,7 +247,7 @@ class NodeLifecycleTest extends ManagerTestBase {
             assertEquals(entry.getValue(), response.slug(), response.body());
             assertStatus(403, response);
         }
-        manager.context.refusals().flush(manager.context.fabric(), "test");
+        manager.context.rejections().flush(manager.context.fabric(), "test");
         String audit = get("/v1/audit?limit=100").toString() + get("/v1/audit?limit=100&nodes=true");
         for (String slug : expectedSlugs.values()) {
             assertTrue(audit.contains(slug), slug);

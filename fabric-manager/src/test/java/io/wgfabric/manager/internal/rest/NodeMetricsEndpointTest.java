@@ -72,7 +72,7 @@ class NodeMetricsEndpointTest extends ManagerTestBase {
 
     private void report(JoinedNode node, String fields) throws Exception {
         String body = """
-                {"epoch":1,"applied":0,"settled":0,"version":"1","backend":"test","peers":0,%s}""".formatted(fields.replace('\'', '"'));
+                {"epoch":1,"applied":0,"converged":0,"version":"1","backend":"test","peers":0,%s}""".formatted(fields.replace('\'', '"'));
         assertStatus(200, manager.clientFor(node).send("POST", "/v1/heartbeat", body));
     }
 
@@ -83,7 +83,7 @@ class NodeMetricsEndpointTest extends ManagerTestBase {
 
     private void approveRoutes(NodeId node, boolean standby, String... subnets) {
         List<Prefix> routes = Stream.of(subnets).map(Prefix::parse).toList();
-        manager.submit(new InternalCommand.OfferRoutes(node, routes));
+        manager.submit(new InternalCommand.AdvertiseRoutes(node, routes));
         manager.submit(new Command.ApproveRoutes(node, routes, standby));
     }
 
@@ -179,14 +179,14 @@ class NodeMetricsEndpointTest extends ManagerTestBase {
         JoinedNode node = manager.join("r1");
         approveRoutes(node.id(), false, "172.16.0.0/24");
         approveRoutes(manager.join("r2").id(), true, "172.16.0.0/24");
-        report(node, "'refused':1,'carrying':{'unreachable':['172.16.0.0/24'],'devices':[]}");
+        report(node, "'rejectedNetmaps':1,'forwarding':{'unreachableSubnets':['172.16.0.0/24'],'devices':[]}");
         assertNonZero(
                 "fabric_node_condition",
                 "{condition=netmap_rejected,node=r1} 1.0",
                 "{condition=subnet_unreachable,node=r1} 1.0");
 
         manager.clock.advance(OutdatedNetmapDetector.REJECTION_WINDOW);
-        report(node, "'refused':1");
+        report(node, "'rejectedNetmaps':1");
         assertNonZero("fabric_node_condition");
     }
 

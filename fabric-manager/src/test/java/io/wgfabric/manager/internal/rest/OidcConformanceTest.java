@@ -29,7 +29,7 @@ class OidcConformanceTest extends SingleSignOnTestBase {
                 .send("GET", "/v1/sign-in?begin=browser")
                 .json();
         return URLUtils.parseParameters(
-                        URI.create(options.path("authorization").asString()).getRawQuery())
+                        URI.create(options.path("authorizationUrl").asString()).getRawQuery())
                 .get("prompt");
     }
 
@@ -150,7 +150,7 @@ class OidcConformanceTest extends SingleSignOnTestBase {
         provider.reply("/userinfo", 503, "");
         assertEquals(424, status(session));
         provider.reply("/userinfo", 200, USER_INFO);
-        assertResponse(200, "\"access\":\"operator\"", getSession(session).get());
+        assertResponse(200, "\"role\":\"operator\"", getSession(session).get());
 
         manager.clock.advance(provider.settings().recheck());
         provider.reply("/userinfo", 200, Map.of("sub", "1"));

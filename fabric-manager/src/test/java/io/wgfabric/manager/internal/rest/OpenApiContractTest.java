@@ -127,7 +127,7 @@ class OpenApiContractTest extends ManagerTestBase {
 
     @Test
     void validatorDetectsDeviatingResponses() {
-        String body = "{\"operator\": \"alice\", \"access\": \"root\", \"ends\": null, \"colour\": \"red\"}";
+        String body = "{\"operator\": \"alice\", \"role\": \"root\", \"expires\": null, \"colour\": \"red\"}";
         TestResponse response =
                 new TestResponse(200, body, "application/json", "", "", false, HttpClient.Version.HTTP_2);
         assertEquals(

@@ -140,7 +140,7 @@ class OperatorApiTest extends ManagerTestBase {
         assertEquals("online", row.path("status").asString());
         assertEquals("9.9", row.path("version").asString());
         assertEquals("kernel 1.0.0", row.path("backend").asString());
-        assertEquals("127.0.0.1", row.path("from").asString());
+        assertEquals("127.0.0.1", row.path("remoteAddress").asString());
         assertEquals(119, row.path("traffic").path("oldestHandshakeSeconds").asInt());
         assertEquals(1 << 21, row.path("traffic").path("sentBytes").asInt());
         assertEquals(3, row.path("applied").asInt());
@@ -243,7 +243,7 @@ class OperatorApiTest extends ManagerTestBase {
         assertEquals("create-token", latest.path("action").asString());
         assertEquals(
                 manager.operator.id().text(), latest.path("actor").path("id").asString());
-        assertEquals("127.0.0.1", latest.path("actor").path("from").asString());
+        assertEquals("127.0.0.1", latest.path("actor").path("remoteAddress").asString());
         long number = latest.path("number").asLong();
         assertEquals(0, get("/v1/audit?after=" + number).path("items").size());
         assertEquals(2, get("/v1/audit?limit=2&after=0").path("items").size());
@@ -252,10 +252,10 @@ class OperatorApiTest extends ManagerTestBase {
     @Test
     void auditLogRecordsUnauthenticatedRequests() throws Exception {
         manager.anonymousClient().send("GET", "/v1/nodes");
-        manager.context.refusals().flush(manager.context.fabric(), "test");
+        manager.context.rejections().flush(manager.context.fabric(), "test");
 
         JsonNode latest = get("/v1/audit?limit=1&nodes=true").path("items").get(0);
-        assertEquals("record-refusal", latest.path("action").asString());
+        assertEquals("record-rejection", latest.path("action").asString());
         assertEquals("GET /v1/nodes", latest.path("subject").asString());
     }
 

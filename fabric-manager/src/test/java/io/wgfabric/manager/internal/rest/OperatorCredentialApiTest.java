@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.security.AccessLevel;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.crypto.OperatorCredential;
 import java.util.Locale;
 import java.util.Map;
@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Test;
 
 class OperatorCredentialApiTest extends ManagerTestBase {
 
-    private static Map<String, Object> body(OperatorCredential credential, String name, AccessLevel access) {
-        return Map.of("id", credential.id(), "name", name, "access", access.text(), "secretHash", credential.hash());
+    private static Map<String, Object> body(OperatorCredential credential, String name, OperatorRole access) {
+        return Map.of("id", credential.id(), "name", name, "role", access.text(), "secretHash", credential.hash());
     }
 
     @Test
@@ -25,7 +25,7 @@ class OperatorCredentialApiTest extends ManagerTestBase {
         assertStatus(401, second.send("GET", "/v1/tokens"));
 
         TestResponse created =
-                manager.operatorClient().send("POST", "/v1/operators", body(credential, "second", AccessLevel.VIEWER));
+                manager.operatorClient().send("POST", "/v1/operators", body(credential, "second", OperatorRole.VIEWER));
         assertStatus(201, created);
         assertStatus(200, second.send("GET", "/v1/tokens"));
         assertStatus(403, second.send("POST", "/v1/tokens", Map.of("role", "peer")));
@@ -49,7 +49,7 @@ class OperatorCredentialApiTest extends ManagerTestBase {
         String key = UUID.randomUUID().toString();
         for (int i = 0; i < 2; i++) {
             TestResponse response = manager.operatorClient()
-                    .send("POST", "/v1/operators", body(credential, "second", AccessLevel.OPERATOR), key);
+                    .send("POST", "/v1/operators", body(credential, "second", OperatorRole.OPERATOR), key);
             assertStatus(201, response);
         }
         assertEquals(2, manager.view().operators().size());

@@ -35,7 +35,7 @@ class PresharedKeyApiTest extends ManagerTestBase {
     }
 
     private TestResponse setEnabled(boolean enabled) throws Exception {
-        return manager.operatorClient().send("PUT", "/v1/mesh/preshared-keys", Map.of("on", enabled));
+        return manager.operatorClient().send("PUT", "/v1/mesh/preshared-keys", Map.of("enabled", enabled));
     }
 
     private TestResponse requestKeys(TestManager.JoinedNode node, List<PeerPair> pairs) throws Exception {
@@ -121,10 +121,10 @@ class PresharedKeyApiTest extends ManagerTestBase {
     void meshReportsNodesAwaitingKeyRotation() throws Exception {
         TestResponse response = setEnabled(true);
         assertEquals(true, response.json().path("presharedKeys").asBoolean());
-        assertEquals(3, response.json().path("toBeRotated").asInt());
+        assertEquals(3, response.json().path("pendingRotations").asInt());
         manager.join("newcomer");
-        assertEquals(3, get("/v1/mesh").path("toBeRotated").asInt());
+        assertEquals(3, get("/v1/mesh").path("pendingRotations").asInt());
         // The new node's keys are tied to a PSK, so disabling PSKs requires rotating them.
-        assertEquals(1, setEnabled(false).json().path("toBeRotated").asInt());
+        assertEquals(1, setEnabled(false).json().path("pendingRotations").asInt());
     }
 }

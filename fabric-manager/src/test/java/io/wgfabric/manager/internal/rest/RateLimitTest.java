@@ -11,7 +11,7 @@ import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.internal.state.OperatorId;
-import io.wgfabric.api.security.AccessLevel;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.manager.IdentityProviderStore;
 import io.wgfabric.core.internal.manager.RejectedRequestAuditor;
 import io.wgfabric.manager.internal.rest.auth.AuthFilter;
@@ -77,7 +77,7 @@ class RateLimitTest {
         try (TestManager manager = TestManager.start()) {
             TestManager.JoinedNode node = manager.join("restless");
             TestRestClient client = manager.clientFor(node);
-            String path = "/v1/nodes/" + node.id() + "/reach";
+            String path = "/v1/nodes/" + node.id() + "/endpoints";
             for (int i = 0; i < 2 * NodeResource.UPDATE_BURST; i++) {
                 assertStatus(200, client.send("PUT", path, endpointsBody(1)));
             }
@@ -120,16 +120,16 @@ class RateLimitTest {
                             new IdentityProviderStore(server.context.fabric(), server.context.keyring()), clock),
                     clock);
             for (int i = 0; i < AuthFilter.OPERATOR_WRITE_BURST; i++) {
-                auth.rateLimitWrite(caller(1, AccessLevel.OPERATOR));
-                auth.rateLimitWrite(caller(2, AccessLevel.ADMIN));
+                auth.rateLimitWrite(caller(1, OperatorRole.OPERATOR));
+                auth.rateLimitWrite(caller(2, OperatorRole.ADMIN));
             }
-            assertThrows(ProblemDetailsException.class, () -> auth.rateLimitWrite(caller(1, AccessLevel.OPERATOR)));
-            auth.rateLimitWrite(caller(2, AccessLevel.ADMIN));
-            auth.rateLimitWrite(caller(3, AccessLevel.OPERATOR));
+            assertThrows(ProblemDetailsException.class, () -> auth.rateLimitWrite(caller(1, OperatorRole.OPERATOR)));
+            auth.rateLimitWrite(caller(2, OperatorRole.ADMIN));
+            auth.rateLimitWrite(caller(3, OperatorRole.OPERATOR));
         }
     }
 
-    private static ApiCallerIdentity caller(int number, AccessLevel access) {
+    private static ApiCallerIdentity caller(int number, OperatorRole access) {
         return new ApiCallerIdentity.OperatorUser(
                 new Operator(OperatorId.of(number), "o" + number, access, Bytes.of(new byte[32])), "127.0.0.1");
     }

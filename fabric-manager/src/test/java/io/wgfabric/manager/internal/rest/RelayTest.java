@@ -155,7 +155,7 @@ class RelayTest extends ManagerTestBase {
     void spokesCannotReachEachOther() throws Exception {
         Client a = new Client("a", Transport.UDP);
         Client b = new Client("b", Transport.UDP);
-        manager.submit(new Command.SetMeshPolicy(new MeshSettings(Topology.HUB, null)));
+        manager.submit(new Command.SetMeshSettings(new MeshSettings(Topology.HUB, null)));
 
         a.send(b, "to b");
         b.sendAndAwait(b, "last");

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.ApiProblemType;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.state.Operator;
-import io.wgfabric.api.security.AccessLevel;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.crypto.OperatorCredential;
 import io.wgfabric.manager.internal.rest.auth.CsrfGuard;
@@ -69,7 +69,7 @@ class WebSessionTest extends ManagerTestBase {
         return send("POST", "/v1/tokens", "{\"role\":\"peer\"}", headers);
     }
 
-    private OperatorCredential createOperator(AccessLevel access) {
+    private OperatorCredential createOperator(OperatorRole access) {
         OperatorCredential credential = OperatorCredential.generate();
         manager.submit(new Command.CreateOperator(new Operator(credential.id(), "other", access, credential.hash())));
         return credential;
@@ -97,7 +97,7 @@ class WebSessionTest extends ManagerTestBase {
 
     @Test
     void sessionHasPermissionsOfItsOperator() throws Exception {
-        String viewer = cookie(signIn(createOperator(AccessLevel.VIEWER)));
+        String viewer = cookie(signIn(createOperator(OperatorRole.VIEWER)));
         String admin = cookie(signIn(manager.operator));
 
         assertEquals(200, readStatus(viewer));
@@ -144,7 +144,7 @@ class WebSessionTest extends ManagerTestBase {
 
     @Test
     void revokingOperatorEndsSessionImmediately() throws Exception {
-        OperatorCredential other = createOperator(AccessLevel.ADMIN);
+        OperatorCredential other = createOperator(OperatorRole.ADMIN);
         String cookie = cookie(signIn(other));
         assertEquals(200, readStatus(cookie));
 
@@ -203,7 +203,7 @@ class WebSessionTest extends ManagerTestBase {
 
     @Test
     void sessionLimitEvictsOldestOfSameOperator() throws Exception {
-        String otherCookie = cookie(signIn(createOperator(AccessLevel.VIEWER)));
+        String otherCookie = cookie(signIn(createOperator(OperatorRole.VIEWER)));
         List<String> cookies = new ArrayList<>();
         for (int i = 0; i <= WebUiSessionStore.MAX_PER_OWNER; i++) {
             cookies.add(cookie(signIn(manager.operator)));

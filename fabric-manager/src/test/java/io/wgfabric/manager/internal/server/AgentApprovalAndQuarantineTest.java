@@ -130,11 +130,11 @@ class AgentApprovalAndQuarantineTest extends ClusterTestBase {
         join("web-1", Map.of("role", "peer"));
         try (CapturedLog log = CapturedLog.start();
                 Agent agent = Agent.start(store("web-1"), List.of(), new CountingBackend())) {
-            Map<String, Object> routes = Map.of("networks", List.of("192.0.2.0/24"));
+            Map<String, Object> routes = Map.of("routes", List.of("192.0.2.0/24"));
             // Send the request as the node, as a compromised manager could. The node's administrator has advertised no
             // routes.
             String nodePath = "/v1/nodes/" + agent.identity().node();
-            NodeClientFactory.of(store("web-1")).call("PUT", nodePath + "/offered-routes", routes, Void.class);
+            NodeClientFactory.of(store("web-1")).call("PUT", nodePath + "/advertised-routes", routes, Void.class);
             operator.call("PUT", nodePath + "/routes", routes, Void.class);
 
             await().atMost(TIMEOUT)

@@ -49,16 +49,16 @@ class CaRotationTest extends ClusterTestBase {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private void rotate() throws IOException {
-        var unused = cluster.operatorClient("m1").call("POST", "/v1/signing-keys/authority/rotate", null, String.class);
+        var unused = cluster.operatorClient("m1").call("POST", "/v1/signing-keys/ca/rotate", null, String.class);
     }
 
     private void retire() throws IOException {
         var unused = cluster.operatorClient("m1")
-                .call("POST", "/v1/signing-keys/authority/retire", Map.of("generation", 1), String.class);
+                .call("POST", "/v1/signing-keys/ca/retire", Map.of("generation", 1), String.class);
     }
 
     private static SigningKeyVersions keys(ManagerServer server) {
-        return view(server).signingKeyGenerations(SigningKeyType.AUTHORITY);
+        return view(server).signingKeyGenerations(SigningKeyType.CA);
     }
 
     /**
@@ -75,7 +75,7 @@ class CaRotationTest extends ClusterTestBase {
         LocalNodeStore node = new LocalNodeStore(DataDirectory.nodeDirectory(dataDirectory));
         await().atMost(TIMEOUT).until(() -> {
             TrustBundle trustBundle = node.identityStore().trustBundle();
-            return keys(server).used() == 2
+            return keys(server).active() == 2
                     && keys(server).oldest() == oldestGeneration
                     && trustBundle.entries().size() == 3 - oldestGeneration
                     && trustBundle.generationOf(node.identityStore().certificate()) == 2;
@@ -130,8 +130,8 @@ class CaRotationTest extends ClusterTestBase {
                 .readTree(page)
                 .path("items")
                 .valueStream()
-                .filter(row -> row.path("key").asString().equals("authority"))
-                .mapToInt(row -> row.path("behind").asInt())
+                .filter(row -> row.path("key").asString().equals("ca"))
+                .mapToInt(row -> row.path("outdatedNodes").asInt())
                 .sum();
     }
 
@@ -172,9 +172,9 @@ class CaRotationTest extends ClusterTestBase {
             assertTrue(attacker.canAccessApi(
                     manager, stalePeer.store().identityStore().tlsKey(), oldCertificate, overlapBundle));
         }
-        Bytes pinnedCa = OperatorCredentialFile.read(file).authority();
+        Bytes pinnedCa = OperatorCredentialFile.read(file).caCertificate();
         var unused = ManagerApiClientFactory.forOperator(file).call("GET", "/v1/nodes", null, String.class);
-        assertNotEquals(pinnedCa, OperatorCredentialFile.read(file).authority());
+        assertNotEquals(pinnedCa, OperatorCredentialFile.read(file).caCertificate());
         assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(file)));
         InputStream watchStream = NodeClientFactory.of(stalePeer.store(), List.of(api(managers.get(1))))
                 .openStream("/v1/watch");
@@ -244,7 +244,7 @@ class CaRotationTest extends ClusterTestBase {
         }
         renewCertificate(offlinePeer);
         var unused = ManagerApiClientFactory.forOperator(file)
-                .call("POST", "/v1/signing-keys/authority/retire", Map.of("generation", 1), String.class);
+                .call("POST", "/v1/signing-keys/ca/retire", Map.of("generation", 1), String.class);
         awaitRotated(second, root.resolve("m2"), 2);
 
         restore(second, root.resolve("m2"), "m3");

@@ -12,7 +12,7 @@ import io.wgfabric.agent.internal.NodeClientFactory;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.internal.state.Operator;
-import io.wgfabric.api.security.AccessLevel;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.crypto.OperatorCredential;
 import io.wgfabric.manager.internal.storage.DataDirectory;
@@ -177,13 +177,13 @@ class CredentialLifecycleTest extends ClusterTestBase {
         ManagerServer first = cluster.init("m1");
         ManagerServer second = cluster.joinManager("m2", first);
         OperatorCredential credential = OperatorCredential.generate();
-        Operator viewer = new Operator(credential.id(), "second", AccessLevel.VIEWER, credential.hash());
+        Operator viewer = new Operator(credential.id(), "second", OperatorRole.VIEWER, credential.hash());
         TestCluster.submit(first, new Command.CreateOperator(viewer));
         Path file = root.resolve("second.json");
         OperatorCredentialFile adminFile = OperatorCredentialFile.read(DataDirectory.operatorFile(root.resolve("m1")));
         for (ManagerServer server : List.of(first, second)) {
             OperatorCredentialFile viewerFile = new OperatorCredentialFile(
-                    adminFile.cluster(), List.of(api(server)), adminFile.authority(), credential.reveal());
+                    adminFile.cluster(), List.of(api(server)), adminFile.caCertificate(), credential.reveal());
             AtomicFiles.write(file, Json.mapper().writeValueAsBytes(viewerFile));
             ControlPlaneClient client = ManagerApiClientFactory.forOperator(file);
             await().atMost(TIMEOUT)

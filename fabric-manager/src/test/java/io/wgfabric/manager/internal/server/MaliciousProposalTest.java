@@ -60,7 +60,7 @@ class MaliciousProposalTest extends ClusterTestBase {
 
         append(attacker, revokeTokenEntry("forged", leaderId), TIMEOUT);
         AuditEntry entry = lastAuditEntry(leader);
-        assertEquals("forged", entry.request().text());
+        assertEquals("forged", entry.requestId().text());
         assertEquals(attacker.self().id().text(), entry.manager());
 
         byte[] malformed = "not a command".getBytes(StandardCharsets.UTF_8);

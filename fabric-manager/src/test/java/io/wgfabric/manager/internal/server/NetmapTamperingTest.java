@@ -191,7 +191,7 @@ class NetmapTamperingTest {
     }
 
     private long rejectedCount() {
-        return peerRow().path("refused").asLong(0);
+        return peerRow().path("rejectedNetmaps").asLong(0);
     }
 
     private StreamInterceptor replacing(UnaryOperator<String> replacement) {

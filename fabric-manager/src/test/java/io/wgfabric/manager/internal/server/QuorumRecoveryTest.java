@@ -303,7 +303,7 @@ class QuorumRecoveryTest extends ClusterTestBase {
             assertEquals(new DataDirectory.EpochState(2, true, null), directory.epoch());
             IdentityStore node = directory.identityStore();
             assertTrue(node.hasJoined());
-            assertNull(directory.epoch().recovering());
+            assertNull(directory.epoch().pendingRecovery());
         }
     }
 }

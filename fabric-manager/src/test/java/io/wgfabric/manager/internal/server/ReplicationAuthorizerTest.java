@@ -20,8 +20,8 @@ import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodePublicKeys;
-import io.wgfabric.api.security.AccessLevel;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
@@ -61,7 +61,7 @@ class ReplicationAuthorizerTest {
                 Bytes.of(new byte[] {1}),
                 new TreeMap<>(),
                 new TreeMap<>(),
-                new Operator(OperatorId.of(1), "admin", AccessLevel.ADMIN, Bytes.of(new byte[32]))));
+                new Operator(OperatorId.of(1), "admin", OperatorRole.ADMIN, Bytes.of(new byte[32]))));
         TokenId token = TokenId.of(1);
         submit(new InternalCommand.CreateToken(
                 token, NodeRole.MGMT, null, Duration.ofHours(1), 3, Collections.emptySortedSet(), null, false));

@@ -34,7 +34,7 @@ class SecretsOnDiskTest extends ClusterTestBase {
     void onlyKeyFileContainsPlaintextSecrets() throws Exception {
         ManagerServer first = cluster.init("m1");
         ManagerServer second = cluster.joinManager("m2", first);
-        cluster.operatorClient("m1").call("PUT", "/v1/mesh/preshared-keys", Map.of("on", true), JsonNode.class);
+        cluster.operatorClient("m1").call("PUT", "/v1/mesh/preshared-keys", Map.of("enabled", true), JsonNode.class);
         registerSecrets(first, "first ");
         snapshot(first, second);
         assertEquals(Set.of("m1/sealing.key: first sealing key", "m2/sealing.key: first sealing key"), findSecrets());
@@ -63,8 +63,7 @@ class SecretsOnDiskTest extends ClusterTestBase {
         view(server)
                 .sealedSecrets()
                 .forEach((name, ciphertext) -> scanner.registerClusterSecret(name, sealer.unseal(name, ciphertext)));
-        assertTrue(scanner.names()
-                .containsAll(List.of("authority-key-1", "token-key-1", "config-key-1", "preshared-key-1")));
+        assertTrue(scanner.names().containsAll(List.of("ca-key-1", "token-key-1", "netmap-key-1", "preshared-key-1")));
         OperatorCredentialFile operator =
                 OperatorCredentialFile.read(DataDirectory.operatorFile(cluster.dataDirectory("m1")));
         scanner.registerCredential("operator", operator.credential());

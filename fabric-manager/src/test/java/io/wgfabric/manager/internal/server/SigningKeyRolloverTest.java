@@ -35,7 +35,7 @@ class SigningKeyRolloverTest extends ClusterTestBase {
 
     private static void awaitActive(List<ManagerServer> servers, SigningKeyType key, int generation) {
         Predicate<ManagerServer> isActive =
-                server -> view(server).signingKeyGenerations(key).used() == generation;
+                server -> view(server).signingKeyGenerations(key).active() == generation;
         await().atMost(TIMEOUT).until(() -> servers.stream().allMatch(isActive));
     }
 
@@ -70,10 +70,10 @@ class SigningKeyRolloverTest extends ClusterTestBase {
         Netmap oldNetmap = onlinePeer.acceptNetmap(oldSignedNetmap);
         ControlPlaneClient admin = ManagerApiClientFactory.forOperator(DataDirectory.operatorFile(root.resolve("m1")));
 
-        rotate(admin, SigningKeyType.CONFIG);
-        awaitActive(List.of(first), SigningKeyType.CONFIG, 2);
+        rotate(admin, SigningKeyType.NETMAP);
+        awaitActive(List.of(first), SigningKeyType.NETMAP, 2);
         onlinePeer.syncNetmap();
-        retire(admin, SigningKeyType.CONFIG);
+        retire(admin, SigningKeyType.NETMAP);
 
         assertEquals(2, onlinePeer.syncNetmap().minSignerGeneration());
         assertThrows(CryptoException.class, () -> onlinePeer.acceptNetmap(oldSignedNetmap));
@@ -86,9 +86,9 @@ class SigningKeyRolloverTest extends ClusterTestBase {
         ManagerServer first = cluster.init("m1");
         ControlPlaneClient admin = ManagerApiClientFactory.forOperator(DataDirectory.operatorFile(root.resolve("m1")));
         rotate(admin, SigningKeyType.TOKEN);
-        rotate(admin, SigningKeyType.CONFIG);
+        rotate(admin, SigningKeyType.NETMAP);
         awaitActive(List.of(first), SigningKeyType.TOKEN, 2);
-        awaitActive(List.of(first), SigningKeyType.CONFIG, 2);
+        awaitActive(List.of(first), SigningKeyType.NETMAP, 2);
         first.close();
 
         ManagerServer restarted = cluster.run("m1");

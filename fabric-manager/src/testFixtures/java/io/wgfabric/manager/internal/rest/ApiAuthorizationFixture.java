@@ -5,7 +5,7 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.node.ManagerEndpoints;
-import io.wgfabric.api.security.AccessLevel;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.crypto.ManagerEncryptionKey;
 import io.wgfabric.core.internal.state.InternalCommand;
@@ -45,8 +45,8 @@ final class ApiAuthorizationFixture implements AutoCloseable {
     private static final Duration EXPIRED_CERTIFICATE_AGE = Duration.ofDays(4_000);
 
     private final TestManager admin = TestManager.start();
-    private final TestManager operator = TestManager.start(AccessLevel.OPERATOR);
-    private final TestManager viewer = TestManager.start(AccessLevel.VIEWER);
+    private final TestManager operator = TestManager.start(OperatorRole.OPERATOR);
+    private final TestManager viewer = TestManager.start(OperatorRole.VIEWER);
     private final TestManager foreign = TestManager.start();
     private final Map<String, TestRestClient> clients = new LinkedHashMap<>();
     private final TestManager.JoinedNode removed;

@@ -15,7 +15,7 @@ import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.wgfabric.api.internal.state.IdentityProvider;
-import io.wgfabric.api.security.AccessLevel;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.protocol.internal.codec.Json;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -156,7 +156,7 @@ final class FakeIdentityProvider implements AutoCloseable {
                 CLIENT,
                 List.of("openid"),
                 "groups",
-                Map.of("admins", AccessLevel.ADMIN, "operators", AccessLevel.OPERATOR),
+                Map.of("admins", OperatorRole.ADMIN, "operators", OperatorRole.OPERATOR),
                 Duration.ofMinutes(10));
     }
 

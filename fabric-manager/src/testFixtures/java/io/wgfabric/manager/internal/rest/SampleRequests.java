@@ -13,8 +13,8 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.DnsRecord;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.AddDeviceRequest;
-import io.wgfabric.api.security.AccessLevel;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.service.AgentlessDeviceMessages.SetGatewaysRequest;
 import io.wgfabric.core.internal.service.AgentlessDeviceService;
@@ -156,10 +156,10 @@ final class SampleRequests {
             case "POST /v1/nodes/{id}/release" -> manager.submit(new Command.QuarantineNode(node, "test"));
             case "PUT /v1/nodes/{id}/routes" -> {
                 advertised = List.of(nextSubnet(), nextSubnet());
-                manager.submit(new InternalCommand.OfferRoutes(node, advertised));
+                manager.submit(new InternalCommand.AdvertiseRoutes(node, advertised));
             }
             case "PUT /v1/nodes/{id}/hub" ->
-                manager.submit(new InternalCommand.OfferRoutes(
+                manager.submit(new InternalCommand.AdvertiseRoutes(
                         node, manager.view().cluster().orElseThrow().pools()));
             case "GET /v1/nodes/{id}/gateway-keys" -> {
                 prepare("PUT /v1/nodes/{id}/hub", node, manager);
@@ -179,7 +179,7 @@ final class SampleRequests {
         if (path.contains("{operator}")) {
             String name = UUID.randomUUID().toString();
             Operator operator =
-                    new Operator(OperatorId.of(RANDOM.nextLong()), name, AccessLevel.VIEWER, Bytes.of(new byte[32]));
+                    new Operator(OperatorId.of(RANDOM.nextLong()), name, OperatorRole.VIEWER, Bytes.of(new byte[32]));
             manager.submit(new Command.CreateOperator(operator));
             return path.replace("{operator}", operator.id().text());
         }
@@ -239,8 +239,8 @@ final class SampleRequests {
                     .toCompletableFuture()
                     .join();
         }
-        if (tokenSigningKeys(manager).used() < tokenSigningKeys(manager).newest()) {
-            manager.submit(new InternalCommand.UseSigningKey(
+        if (tokenSigningKeys(manager).active() < tokenSigningKeys(manager).newest()) {
+            manager.submit(new InternalCommand.ActivateSigningKey(
                     SigningKeyType.TOKEN, tokenSigningKeys(manager).newest()));
         }
         if (!readyToRetire) {

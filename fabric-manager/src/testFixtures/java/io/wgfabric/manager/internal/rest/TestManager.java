@@ -16,8 +16,8 @@ import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodePublicKeys;
-import io.wgfabric.api.security.AccessLevel;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
@@ -88,11 +88,11 @@ final class TestManager implements AutoCloseable {
 
     record JoinedNode(NodeId id, String name, KeyPair keyPair, SSLContext tls, JoinResponse joinResponse) {}
 
-    private TestManager(AccessLevel access, Duration stallTimeout, int burst) {
+    private TestManager(OperatorRole access, Duration stallTimeout, int burst) {
         this(access, stallTimeout, burst, TestHttpServerFactory.DEFAULT);
     }
 
-    private TestManager(AccessLevel access, Duration stallTimeout, int burst, ManagerHttpServer frontend) {
+    private TestManager(OperatorRole access, Duration stallTimeout, int burst, ManagerHttpServer frontend) {
         ClusterId cluster = ClusterId.of(RANDOM.nextLong());
         NodeId self = NodeId.of(RANDOM.nextLong());
         byte[] sealingKey = SecretCipher.generateKey();
@@ -145,24 +145,24 @@ final class TestManager implements AutoCloseable {
     }
 
     static TestManager start() {
-        return new TestManager(AccessLevel.ADMIN, NetmapUpdateSender.STALL_TIMEOUT, UNLIMITED);
+        return new TestManager(OperatorRole.ADMIN, NetmapUpdateSender.STALL_TIMEOUT, UNLIMITED);
     }
 
-    static TestManager start(AccessLevel access) {
+    static TestManager start(OperatorRole access) {
         return new TestManager(access, NetmapUpdateSender.STALL_TIMEOUT, UNLIMITED);
     }
 
     static TestManager start(Duration stallTimeout) {
-        return new TestManager(AccessLevel.ADMIN, stallTimeout, UNLIMITED);
+        return new TestManager(OperatorRole.ADMIN, stallTimeout, UNLIMITED);
     }
 
     /** Starts a manager with a limit on unauthenticated requests. The limit never resets. */
     static TestManager start(int burst) {
-        return new TestManager(AccessLevel.ADMIN, NetmapUpdateSender.STALL_TIMEOUT, burst);
+        return new TestManager(OperatorRole.ADMIN, NetmapUpdateSender.STALL_TIMEOUT, burst);
     }
 
     static TestManager start(ManagerHttpServer frontend) {
-        return new TestManager(AccessLevel.ADMIN, NetmapUpdateSender.STALL_TIMEOUT, UNLIMITED, frontend);
+        return new TestManager(OperatorRole.ADMIN, NetmapUpdateSender.STALL_TIMEOUT, UNLIMITED, frontend);
     }
 
     ClusterTrustManager trust() {
@@ -329,7 +329,7 @@ final class TestManager implements AutoCloseable {
         SSLContext tls = TlsContexts.context(
                 keyPair.getPrivate(),
                 Certificates.decode(joinResponse.certificate()),
-                Certificates.decode(joinResponse.authorities().get(0).certificate()),
+                Certificates.decode(joinResponse.trustBundle().get(0).certificate()),
                 trust());
         return new JoinedNode(
                 joinResponse.node().id(), joinResponse.node().name().text(), keyPair, tls, joinResponse);
@@ -339,7 +339,7 @@ final class TestManager implements AutoCloseable {
         return TlsContexts.context(
                 node.keyPair().getPrivate(),
                 Certificates.decode(node.joinResponse().certificate()),
-                Certificates.decode(node.joinResponse().authorities().get(0).certificate()),
+                Certificates.decode(node.joinResponse().trustBundle().get(0).certificate()),
                 trust);
     }
 

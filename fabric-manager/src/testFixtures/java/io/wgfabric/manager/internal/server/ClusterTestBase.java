@@ -39,7 +39,7 @@ public abstract class ClusterTestBase {
     }
 
     protected static int featureLevel(ManagerServer server) {
-        return view(server).cluster().orElseThrow().level();
+        return view(server).cluster().orElseThrow().featureLevel();
     }
 
     static String api(ManagerServer server) {

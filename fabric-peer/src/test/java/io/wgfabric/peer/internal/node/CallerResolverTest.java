@@ -70,7 +70,7 @@ final class CallerResolverTest {
                 Netmap.DEFAULT_MTU,
                 List.of(Prefix.parse("10.120.0.0/16")),
                 members,
-                null,
+                1,
                 null,
                 null,
                 spoke);

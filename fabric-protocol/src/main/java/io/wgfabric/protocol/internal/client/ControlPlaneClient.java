@@ -325,7 +325,7 @@ public final class ControlPlaneClient implements AutoCloseable {
     private HttpRequest.Builder request(String manager, String path, String requestId) {
         HttpRequest.Builder builder = HttpRequest.newBuilder(URI.create("https://" + manager + path))
                 .header("Idempotency-Key", requestId)
-                .header(Heartbeat.PROGRAM_HEADER, PROCESS_ID);
+                .header(Heartbeat.INSTANCE_HEADER, PROCESS_ID);
         return bearer == null ? builder : builder.header("Authorization", "Bearer " + bearer);
     }
 

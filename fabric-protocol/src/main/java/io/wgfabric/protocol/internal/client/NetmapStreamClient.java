@@ -84,7 +84,7 @@ public final class NetmapStreamClient implements AutoCloseable {
             @Nullable String pending,
             @Nullable Long ping,
             @Nullable ProbeInstruction probe,
-            @Nullable String gone,
+            @Nullable String excluded,
             @Nullable Long epoch,
             @Nullable Long revision) {
         StateVersion asOf() {
@@ -230,8 +230,9 @@ public final class NetmapStreamClient implements AutoCloseable {
         if (event.probe() != null) {
             listener.onProbe(event.probe());
         }
-        if (event.gone() != null) {
-            var unused = listener.onRejected("node-" + event.gone().split(":", 2)[0], event.gone(), event.asOf());
+        if (event.excluded() != null) {
+            var unused =
+                    listener.onRejected("node-" + event.excluded().split(":", 2)[0], event.excluded(), event.asOf());
         }
         return true;
     }

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param generation the generation of the CA key
  * @param certificate the self-signed certificate, in DER
- * @param cross the cross-certificate from the previous CA, in DER; null once that CA is retired
+ * @param crossCertificate the cross-certificate from the previous CA, in DER; null once that CA is retired
  */
 public record CaCertificate(
-        int generation, Bytes certificate, @Nullable Bytes cross) {}
+        int generation, Bytes certificate, @Nullable Bytes crossCertificate) {}

@@ -78,7 +78,7 @@ public final class CertificateAuthority {
 
     /** Creates the self-signed CA of a new cluster. */
     public static CertificateAuthority create(ClusterId cluster, KeyPair keyPair, Instant now) {
-        X500Name name = new X500Name("CN=fabric authority,O=" + cluster);
+        X500Name name = new X500Name("CN=fabric CA,O=" + cluster);
         X509Certificate selfSigned = buildCaCertificate(
                 name, keyPair.getPublic(), Date.from(now.plus(CA_LIFETIME)), keyPair.getPrivate(), null, now);
         return new CertificateAuthority(selfSigned, keyPair.getPrivate());

@@ -34,7 +34,7 @@ public final class TrustBundle {
     private record TrustAnchor(
             int generation,
             X509Certificate certificate,
-            @Nullable X509Certificate cross) {}
+            @Nullable X509Certificate crossCertificate) {}
 
     private final List<CaCertificate> entries;
     private final List<TrustAnchor> anchors;
@@ -59,7 +59,7 @@ public final class TrustBundle {
         List<TrustAnchor> anchors = new ArrayList<>();
         for (CaCertificate ca : entries) {
             X509Certificate certificate = Certificates.decode(ca.certificate());
-            Bytes cross = ca.cross();
+            Bytes cross = ca.crossCertificate();
             X509Certificate crossCertificate = cross == null ? null : Certificates.decode(cross);
             boolean sameKey =
                     crossCertificate == null || crossCertificate.getPublicKey().equals(certificate.getPublicKey());
@@ -98,7 +98,7 @@ public final class TrustBundle {
     }
 
     private boolean isTrusted(TrustAnchor other, Instant now) {
-        X509Certificate cross = other.cross();
+        X509Certificate cross = other.crossCertificate();
         PublicKey key = other.certificate().getPublicKey();
         return trustedCas().stream().anyMatch(trusted -> trusted.getPublicKey().equals(key))
                 || (cross != null && isValidCrossCertificate(cross, now));
@@ -141,7 +141,7 @@ public final class TrustBundle {
         if (anchor == null) {
             return List.of();
         }
-        X509Certificate cross = anchor.cross();
+        X509Certificate cross = anchor.crossCertificate();
         if (cross != null) {
             for (TrustAnchor other : anchors) {
                 if (other.generation() < anchor.generation()) {

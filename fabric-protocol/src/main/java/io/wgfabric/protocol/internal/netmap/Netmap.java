@@ -60,9 +60,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param revision the state revision; a node rejects a netmap older than its current one
  * @param members the nodes, sorted by ID
- * @param oldestSigner the oldest trusted generation of the netmap signing key; earlier ones are permanently retired.
- *     Null for 1
- * @param authorities the only CAs to trust from now on, the active one first; null until the first CA rotation
+ * @param minSignerGeneration the oldest trusted generation of the netmap signing key; earlier ones are permanently
+ *     retired
+ * @param trustBundle the only CAs to trust from now on, the active one first; null until the first CA rotation
  * @param topology null for {@link Topology#MESH}
  * @param spoke the spoke that this netmap is for; null if it is shared
  * @param rules the ACL rules, with groups expanded; null if there is no access policy and all traffic is allowed
@@ -78,8 +78,8 @@ public record Netmap(
         int mtu,
         List<Prefix> pools,
         List<Member> members,
-        @Nullable Integer oldestSigner,
-        @Nullable List<CaCertificate> authorities,
+        int minSignerGeneration,
+        @Nullable List<CaCertificate> trustBundle,
         @Nullable Topology topology,
         @Nullable SpokeConfig spoke,
         @Nullable List<AccessRule> rules,
@@ -94,7 +94,7 @@ public record Netmap(
         Objects.requireNonNull(revision);
         pools = List.copyOf(pools);
         members = List.copyOf(members);
-        authorities = authorities == null ? null : List.copyOf(authorities);
+        trustBundle = trustBundle == null ? null : List.copyOf(trustBundle);
         rules = rules == null ? null : List.copyOf(rules);
         if (isUnsupported(minFeatureLevel)) {
             rules = List.of();
@@ -118,8 +118,8 @@ public record Netmap(
             int mtu,
             List<Prefix> pools,
             List<Member> members,
-            @Nullable Integer oldestSigner,
-            @Nullable List<CaCertificate> authorities,
+            int minSignerGeneration,
+            @Nullable List<CaCertificate> trustBundle,
             @Nullable Topology topology,
             @Nullable SpokeConfig spoke) {
         this(
@@ -129,8 +129,8 @@ public record Netmap(
                 mtu,
                 pools,
                 members,
-                oldestSigner,
-                authorities,
+                minSignerGeneration,
+                trustBundle,
                 topology,
                 spoke,
                 null,
@@ -141,7 +141,7 @@ public record Netmap(
 
     /** Creates a full-mesh netmap with default settings. It assumes that the signing key was never rotated. */
     public Netmap(ClusterId cluster, long epoch, Revision revision, int mtu, List<Prefix> pools, List<Member> members) {
-        this(cluster, epoch, revision, mtu, pools, members, null, null, null, null);
+        this(cluster, epoch, revision, mtu, pools, members, 1, null, null, null);
     }
 
     /**
@@ -242,11 +242,6 @@ public record Netmap(
 
     public boolean isRotating() {
         return members.stream().anyMatch(member -> member.rotation() != null);
-    }
-
-    /** Returns the version number of the oldest trusted netmap signing key. */
-    public int minSignerGeneration() {
-        return oldestSigner == null ? 1 : oldestSigner;
     }
 
     /**
@@ -493,7 +488,7 @@ public record Netmap(
     }
 
     static Netmap of(Cluster cluster, FabricStateView view, List<Member> members) {
-        int oldest = view.signingKeyGenerations(SigningKeyType.CONFIG).oldest();
+        int oldest = view.signingKeyGenerations(SigningKeyType.NETMAP).oldest();
         Topology topology = cluster.meshSettings().topology();
         return new Netmap(
                 cluster.id(),
@@ -502,8 +497,8 @@ public record Netmap(
                 DEFAULT_MTU,
                 cluster.pools(),
                 members,
-                oldest == 1 ? null : oldest,
-                view.signingKeyGenerations(SigningKeyType.AUTHORITY).newest() == 1 ? null : caCertificates(view),
+                oldest,
+                view.signingKeyGenerations(SigningKeyType.CA).newest() == 1 ? null : caCertificates(view),
                 topology == Topology.MESH ? null : topology,
                 null,
                 cluster.accessPolicy().map(AccessPolicy::expandedRules).orElse(null),
@@ -517,16 +512,16 @@ public record Netmap(
      */
     public static List<CaCertificate> caCertificates(FabricStateView view) {
         Cluster cluster = view.cluster().orElseThrow(() -> new CryptoException("cluster is not bootstrapped yet"));
-        SigningKeyVersions keys = view.signingKeyGenerations(SigningKeyType.AUTHORITY);
+        SigningKeyVersions keys = view.signingKeyGenerations(SigningKeyType.CA);
         CaCertificate oldest = new CaCertificate(keys.oldest(), cluster.caCertificate(), null);
         if (keys.isStable()) {
             return List.of(oldest);
         }
         CaCertificate next = new CaCertificate(
                 keys.newest(),
-                certificate(view, SigningKeyNames.keyName(SigningKeyType.AUTHORITY, keys.newest())),
+                certificate(view, SigningKeyNames.keyName(SigningKeyType.CA, keys.newest())),
                 certificate(view, SigningKeyNames.crossCertificateName(keys.newest())));
-        return keys.used() == keys.newest() ? List.of(next, oldest) : List.of(oldest, next);
+        return keys.active() == keys.newest() ? List.of(next, oldest) : List.of(oldest, next);
     }
 
     private static Bytes certificate(FabricStateView view, String name) {
@@ -552,8 +547,8 @@ public record Netmap(
                 mtu,
                 pools,
                 List.of(),
-                oldestSigner,
-                authorities,
+                minSignerGeneration,
+                trustBundle,
                 topology,
                 spoke,
                 null,
@@ -569,7 +564,16 @@ public record Netmap(
     Netmap trustFields() {
         SpokeConfig receiverOnly = spoke == null ? null : new SpokeConfig(spoke.receiver(), List.of());
         return new Netmap(
-                cluster, epoch, Revision.ZERO, 0, List.of(), List.of(), oldestSigner, authorities, null, receiverOnly);
+                cluster,
+                epoch,
+                Revision.ZERO,
+                0,
+                List.of(),
+                List.of(),
+                minSignerGeneration,
+                trustBundle,
+                null,
+                receiverOnly);
     }
 
     Netmap with(Revision newRevision, List<Member> newMembers) {
@@ -584,8 +588,8 @@ public record Netmap(
                 mtu,
                 pools,
                 newMembers,
-                oldestSigner,
-                authorities,
+                minSignerGeneration,
+                trustBundle,
                 topology,
                 newSpoke,
                 newSpoke == null ? rules : null,
@@ -640,8 +644,8 @@ public record Netmap(
                 mtu,
                 remaining,
                 agents(),
-                oldestSigner,
-                authorities,
+                minSignerGeneration,
+                trustBundle,
                 topology,
                 spoke,
                 rules,

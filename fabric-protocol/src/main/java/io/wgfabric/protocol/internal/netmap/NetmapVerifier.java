@@ -242,7 +242,7 @@ public final class NetmapVerifier {
     }
 
     private TrustBundle trustBundleAfter(Netmap netmap, TrustBundle trusted) {
-        List<CaCertificate> proposed = netmap.authorities();
+        List<CaCertificate> proposed = netmap.trustBundle();
         return proposed == null ? trusted : trusted.update(proposed, clock.instant());
     }
 

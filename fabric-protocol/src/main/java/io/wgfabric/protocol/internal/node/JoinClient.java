@@ -244,7 +244,7 @@ public final class JoinClient {
         LogMessageThrottle backoff = null;
         while (true) {
             try {
-                String requestId = request.request().text();
+                String requestId = request.requestId().text();
                 return client.callWithLongRetry("POST", "/v1/join", request, JoinResponse.class, requestId);
             } catch (ControlPlaneException e) {
                 if (onWait == null || !e.isTransient()) {
@@ -280,7 +280,7 @@ public final class JoinClient {
             throw new ControlPlaneException(403, "untrusted", message);
         }
         try {
-            TrustBundle trustBundle = TrustBundle.of(pinned).update(response.authorities(), clock.instant());
+            TrustBundle trustBundle = TrustBundle.of(pinned).update(response.trustBundle(), clock.instant());
             if (netmap != null) {
                 VerifiedNetmap verified =
                         new NetmapVerifier(token.cluster(), () -> trustBundle, clock).verify(netmap, 1);

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LocalNodeStore {
     /** @param token the SHA-256 hash of the token used for the attempt */
-    private record PendingJoin(RequestId request, String token) {}
+    private record PendingJoin(RequestId requestId, String token) {}
 
     private final NodeDataDirectory directory;
     private final IdentityStore identityStore;
@@ -132,7 +132,7 @@ public final class LocalNodeStore {
                 && directory.exists(NodeDataFileName.TLS_PUBLIC_KEY)) {
             PendingJoin previous = directory.read(NodeDataFileName.PENDING_JOIN, PendingJoin.class);
             if (previous.token().equals(tokenHash)) {
-                return previous.request();
+                return previous.requestId();
             }
         }
         // An old request must not be retried with new keys, and state from a previous membership must not carry over.
@@ -143,7 +143,7 @@ public final class LocalNodeStore {
         directory.writeBytes(NodeDataFileName.TLS_PUBLIC_KEY, tls.getPublic().getEncoded());
         PendingJoin pending = new PendingJoin(new RequestId(UUID.randomUUID().toString()), tokenHash);
         directory.write(NodeDataFileName.PENDING_JOIN, pending);
-        return pending.request();
+        return pending.requestId();
     }
 
     /** Returns the TLS key pair of the pending join. A retry must present the same keys. */

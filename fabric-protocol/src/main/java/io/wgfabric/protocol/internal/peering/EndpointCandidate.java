@@ -55,7 +55,7 @@ public record EndpointCandidate(Endpoint main, @Nullable Endpoint spare) {
     static boolean canHolePunch(Member self, Member other) {
         NodeEndpoints.ReflexiveCandidate ours = self.endpoints().reflexive();
         NodeEndpoints.ReflexiveCandidate theirs = other.endpoints().reflexive();
-        return ours == null || theirs == null || ours.independent() || theirs.independent();
+        return ours == null || theirs == null || ours.endpointIndependent() || theirs.endpointIndependent();
     }
 
     /**

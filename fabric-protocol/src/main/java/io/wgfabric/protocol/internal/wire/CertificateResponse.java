@@ -8,6 +8,6 @@ import java.util.List;
  * A renewed node certificate.
  *
  * @param certificate the new certificate, in DER
- * @param authorities the cluster's CAs, the active one first, in case the node missed a rotation
+ * @param trustBundle the cluster's CAs, the active one first, in case the node missed a rotation
  */
-public record CertificateResponse(Bytes certificate, List<CaCertificate> authorities) {}
+public record CertificateResponse(Bytes certificate, List<CaCertificate> trustBundle) {}

@@ -19,21 +19,21 @@ import org.jspecify.annotations.Nullable;
  *
  * @param epoch the epoch of the node's netmap, to which both revisions belong
  * @param applied the latest netmap revision that the node has applied
- * @param settled the latest revision at which every tunnel was on the correct interface slot
+ * @param converged the latest revision at which every tunnel was on the correct interface slot
  * @param version the agent's version
  * @param backend the WireGuard implementation, and its version if known
  * @param peers the number of peers with a handshake in the last three minutes
  * @param traffic the totals over all tunnels; null if the node has no tunnels
- * @param authority the generation of the CA that issued the node's certificate; null if not reported
+ * @param caGeneration the generation of the CA that issued the node's certificate; null if not reported
  * @param digest the digest of the applied netmap, equal on all nodes with that netmap; null if not reported
- * @param refused the number of netmaps rejected since the agent started; null if not reported
- * @param awaits the peers whose pending handshakes are all that prevents convergence on the applied revision; null or
- *     empty if something else prevents it or there are more than {@link #MAX_AWAITED}
- * @param pairs reports on the tunnels that are not idle; null if not reported. A node that connects on demand lists all
- *     of them, or else {@link #MAX_PAIRS} that are consecutive in the cyclic order of peer IDs
- * @param open why the node has no packet filter; null if it has one
- * @param carrying the state of forwarded subnets and devices; null unless a manager requested it with
- *     {@link HeartbeatResponse#duty}
+ * @param rejectedNetmaps the number of netmaps rejected since the agent started; null if not reported
+ * @param pendingHandshakes the peers whose pending handshakes are all that prevents convergence on the applied revision; null or
+ *     empty if something else prevents it or there are more than {@link #MAX_PENDING_HANDSHAKES}
+ * @param tunnels reports on the tunnels that are not idle; null if not reported. A node that connects on demand lists all
+ *     of them, or else {@link #MAX_TUNNELS} that are consecutive in the cyclic order of peer IDs
+ * @param filterError why the node has no packet filter; null if it has one
+ * @param forwarding the state of forwarded subnets and devices; null unless a manager requested it with
+ *     {@link HeartbeatResponse#monitoring}
  * @param exitSubnets the public subnets of an exit node's host, which are not reachable through it as part of the
  *     internet; null unless the node is an exit node
  * @param onDemand true if the node connects on demand. The manager sets it from the request's query
@@ -44,18 +44,18 @@ import org.jspecify.annotations.Nullable;
 public record Heartbeat(
         long epoch,
         Revision applied,
-        Revision settled,
+        Revision converged,
         String version,
         String backend,
         int peers,
         @Nullable TrafficStats traffic,
-        @Nullable Integer authority,
+        @Nullable Integer caGeneration,
         @Nullable Bytes digest,
-        @Nullable Long refused,
-        @Nullable List<NodeId> awaits,
-        @Nullable List<TunnelStatus> pairs,
-        @Nullable String open,
-        @Nullable ForwardingReport carrying,
+        @Nullable Long rejectedNetmaps,
+        @Nullable List<NodeId> pendingHandshakes,
+        @Nullable List<TunnelStatus> tunnels,
+        @Nullable String filterError,
+        @Nullable ForwardingReport forwarding,
         @Nullable List<Prefix> exitSubnets,
         @Nullable Boolean onDemand,
         @Nullable String failure,
@@ -64,7 +64,7 @@ public record Heartbeat(
      * The HTTP header that carries the unique ID of a running agent process. Each process chooses its own ID, which
      * lets managers detect cloned hosts.
      */
-    public static final String PROGRAM_HEADER = "Fabric-Program";
+    public static final String INSTANCE_HEADER = "Fabric-Instance-Id";
 
     /** The {@link #backend} value of a node without a WireGuard interface. */
     public static final String NO_TUNNEL = "none";
@@ -76,17 +76,17 @@ public record Heartbeat(
     public static final String TUNNEL_DOWN_PREFIX = "the tunnel is down because the access policy cannot be enforced: ";
 
     /** The maximum number of incomplete WireGuard handshakes that one heartbeat reports. */
-    public static final int MAX_AWAITED = 64;
+    public static final int MAX_PENDING_HANDSHAKES = 64;
 
     /** The maximum number of per-tunnel status reports in one heartbeat. */
-    public static final int MAX_PAIRS = 32;
+    public static final int MAX_TUNNELS = 32;
 
     /** The maximum number of {@link #exitSubnets}. */
     public static final int MAX_EXIT_SUBNETS = 32;
 
     private static final int MAX_LENGTH = 64;
 
-    /** The maximum length of {@link #open} and {@link #failure}, in characters. */
+    /** The maximum length of {@link #filterError} and {@link #failure}, in characters. */
     public static final int MAX_REASON_LENGTH = 256;
 
     private static final int SHA256_BYTES = 32;
@@ -95,17 +95,17 @@ public record Heartbeat(
      * The status of the subnets and devices for which a node forwards traffic. Sent by gateways, and by subnet routers
      * that have a standby.
      *
-     * @param unreachable the node's subnets whose link is down
+     * @param unreachableSubnets the node's subnets whose link is down
      * @param devices at most {@link #MAX_DEVICES} reports: devices with a new handshake first, then the others
      *     round-robin
      */
-    public record ForwardingReport(List<Prefix> unreachable, List<AgentlessDeviceStatus> devices) {
+    public record ForwardingReport(List<Prefix> unreachableSubnets, List<AgentlessDeviceStatus> devices) {
         public static final int MAX_DEVICES = 64;
 
         public ForwardingReport {
-            unreachable = List.copyOf(unreachable);
+            unreachableSubnets = List.copyOf(unreachableSubnets);
             devices = List.copyOf(devices);
-            if (unreachable.size() > ClusterLimits.MAX_ROUTES || devices.size() > MAX_DEVICES) {
+            if (unreachableSubnets.size() > ClusterLimits.MAX_ROUTES || devices.size() > MAX_DEVICES) {
                 throw new IllegalArgumentException("a heartbeat can list at most " + ClusterLimits.MAX_ROUTES
                         + " unreachable subnets and " + MAX_DEVICES + " agentless WireGuard clients");
             }
@@ -114,22 +114,24 @@ public record Heartbeat(
 
     public Heartbeat {
         Objects.requireNonNull(applied);
-        Objects.requireNonNull(settled);
+        Objects.requireNonNull(converged);
         require(digest == null || digest.length() == SHA256_BYTES, "heartbeat field 'digest' must be a SHA-256 hash");
-        require(refused == null || refused >= 0, "heartbeat field 'refused' must not be negative");
+        require(
+                rejectedNetmaps == null || rejectedNetmaps >= 0,
+                "heartbeat field 'rejectedNetmaps' must not be negative");
         require(peers >= 0 && epoch >= 0, "heartbeat fields 'peers' and 'epoch' must not be negative");
         require(
                 version.length() <= MAX_LENGTH && backend.length() <= MAX_LENGTH,
                 "heartbeat fields 'version' and 'backend' must be at most " + MAX_LENGTH + " characters");
         require(
-                awaits == null || awaits.size() <= MAX_AWAITED,
-                "heartbeat must list at most " + MAX_AWAITED + " pending WireGuard handshakes");
+                pendingHandshakes == null || pendingHandshakes.size() <= MAX_PENDING_HANDSHAKES,
+                "heartbeat must list at most " + MAX_PENDING_HANDSHAKES + " pending WireGuard handshakes");
         require(
-                pairs == null || pairs.size() <= MAX_PAIRS,
-                "heartbeat must contain at most " + MAX_PAIRS + " tunnel status reports");
+                tunnels == null || tunnels.size() <= MAX_TUNNELS,
+                "heartbeat must contain at most " + MAX_TUNNELS + " tunnel status reports");
         require(
-                open == null || open.length() <= MAX_REASON_LENGTH,
-                "heartbeat field 'open' must be at most " + MAX_REASON_LENGTH + " characters");
+                filterError == null || filterError.length() <= MAX_REASON_LENGTH,
+                "heartbeat field 'filterError' must be at most " + MAX_REASON_LENGTH + " characters");
         require(
                 exitSubnets == null || exitSubnets.size() <= MAX_EXIT_SUBNETS,
                 "heartbeat field 'exitSubnets' must list at most " + MAX_EXIT_SUBNETS + " subnets");
@@ -143,8 +145,8 @@ public record Heartbeat(
                 "heartbeat field 'declinedRoutes' must list at most " + ClusterLimits.MAX_ROUTES + " ranges");
         declinedRoutes = declinedRoutes == null ? null : List.copyOf(declinedRoutes);
         exitSubnets = exitSubnets == null ? null : List.copyOf(exitSubnets);
-        awaits = awaits == null ? null : List.copyOf(awaits);
-        pairs = pairs == null ? null : List.copyOf(pairs);
+        pendingHandshakes = pendingHandshakes == null ? null : List.copyOf(pendingHandshakes);
+        tunnels = tunnels == null ? null : List.copyOf(tunnels);
     }
 
     private static void require(boolean condition, String message) {
@@ -153,38 +155,54 @@ public record Heartbeat(
         }
     }
 
-    public Heartbeat(long epoch, Revision applied, Revision settled, String version, String backend, int peers) {
-        this(epoch, applied, settled, version, backend, peers, null, null);
+    public Heartbeat(long epoch, Revision applied, Revision converged, String version, String backend, int peers) {
+        this(epoch, applied, converged, version, backend, peers, null, null);
     }
 
     public Heartbeat(
             long epoch,
             Revision applied,
-            Revision settled,
+            Revision converged,
             String version,
             String backend,
             int peers,
             @Nullable TrafficStats traffic,
-            @Nullable Integer authority) {
-        this(epoch, applied, settled, version, backend, peers, traffic, authority, null, null, null, null);
+            @Nullable Integer caGeneration) {
+        this(epoch, applied, converged, version, backend, peers, traffic, caGeneration, null, null, null, null);
     }
 
     public Heartbeat(
             long epoch,
             Revision applied,
-            Revision settled,
+            Revision converged,
             String version,
             String backend,
             int peers,
             @Nullable TrafficStats traffic,
-            @Nullable Integer authority,
+            @Nullable Integer caGeneration,
             @Nullable Bytes digest,
-            @Nullable Long refused,
-            @Nullable List<NodeId> awaits,
-            @Nullable List<TunnelStatus> pairs) {
+            @Nullable Long rejectedNetmaps,
+            @Nullable List<NodeId> pendingHandshakes,
+            @Nullable List<TunnelStatus> tunnels) {
         this(
-                epoch, applied, settled, version, backend, peers, traffic, authority, digest, refused, awaits, pairs,
-                null, null, null, null, null, null);
+                epoch,
+                applied,
+                converged,
+                version,
+                backend,
+                peers,
+                traffic,
+                caGeneration,
+                digest,
+                rejectedNetmaps,
+                pendingHandshakes,
+                tunnels,
+                null,
+                null,
+                null,
+                null,
+                null,
+                null);
     }
 
     /** Returns a copy that says whether the node connects on demand. */
@@ -192,18 +210,18 @@ public record Heartbeat(
         return new Heartbeat(
                 epoch,
                 applied,
-                settled,
+                converged,
                 version,
                 backend,
                 peers,
                 traffic,
-                authority,
+                caGeneration,
                 digest,
-                refused,
-                awaits,
-                pairs,
-                open,
-                carrying,
+                rejectedNetmaps,
+                pendingHandshakes,
+                tunnels,
+                filterError,
+                forwarding,
                 exitSubnets,
                 enabled ? true : null,
                 failure,
@@ -211,8 +229,8 @@ public record Heartbeat(
     }
 
     /** Returns whether the node reports that all of its tunnels are idle. */
-    public boolean hasOnlyIdlePairs() {
-        return Boolean.TRUE.equals(onDemand) && pairs != null && pairs.isEmpty();
+    public boolean hasOnlyIdleTunnels() {
+        return Boolean.TRUE.equals(onDemand) && tunnels != null && tunnels.isEmpty();
     }
 
     /** Returns whether two heartbeats differ at most in the revisions and digest of the netmap. */
@@ -220,18 +238,18 @@ public record Heartbeat(
         return other.equals(new Heartbeat(
                 epoch,
                 other.applied,
-                other.settled,
+                other.converged,
                 version,
                 backend,
                 peers,
                 traffic,
-                authority,
+                caGeneration,
                 other.digest,
-                refused,
-                awaits,
-                pairs,
-                open,
-                carrying,
+                rejectedNetmaps,
+                pendingHandshakes,
+                tunnels,
+                filterError,
+                forwarding,
                 exitSubnets,
                 onDemand,
                 failure,
@@ -239,24 +257,24 @@ public record Heartbeat(
     }
 
     /** Returns a copy of this heartbeat without the per-tunnel status reports. It still shows an idle node as such. */
-    public Heartbeat withoutPairs() {
-        return pairs == null || hasOnlyIdlePairs()
+    public Heartbeat withoutTunnels() {
+        return tunnels == null || hasOnlyIdleTunnels()
                 ? this
                 : new Heartbeat(
                         epoch,
                         applied,
-                        settled,
+                        converged,
                         version,
                         backend,
                         peers,
                         traffic,
-                        authority,
+                        caGeneration,
                         digest,
-                        refused,
-                        awaits,
+                        rejectedNetmaps,
+                        pendingHandshakes,
                         null,
-                        open,
-                        carrying,
+                        filterError,
+                        forwarding,
                         exitSubnets,
                         onDemand,
                         failure,
@@ -267,22 +285,22 @@ public record Heartbeat(
      * Returns whether the node has applied the given netmap version to all its tunnels. A later version also counts.
      */
     public boolean isConvergedAt(StateVersion target) {
-        return !new StateVersion(epoch, settled).isBefore(target);
+        return !new StateVersion(epoch, converged).isBefore(target);
     }
 
     /** Returns whether the node has fully applied the given state version. Tunnels to offline peers are ignored. */
     public boolean isConvergedAt(StateVersion target, Predicate<NodeId> isOffline) {
-        boolean convergedWithOnline = awaits != null
-                && !awaits.isEmpty()
-                && awaits.stream().allMatch(isOffline)
+        boolean convergedWithOnline = pendingHandshakes != null
+                && !pendingHandshakes.isEmpty()
+                && pendingHandshakes.stream().allMatch(isOffline)
                 && !new StateVersion(epoch, applied).isBefore(target);
         return convergedWithOnline || isConvergedAt(target);
     }
 
     /** Returns why the node cannot pass traffic although its agent is running, or empty if it can. */
     public Optional<String> tunnelDownReason() {
-        return open != null && backend.equals(NO_TUNNEL)
-                ? Optional.of(TUNNEL_DOWN_PREFIX + open)
+        return filterError != null && backend.equals(NO_TUNNEL)
+                ? Optional.of(TUNNEL_DOWN_PREFIX + filterError)
                 : Optional.ofNullable(failure).map(FAILURE_PREFIX::concat);
     }
 
@@ -290,17 +308,17 @@ public record Heartbeat(
         return new Heartbeat(
                 epoch,
                 applied,
-                settled,
+                converged,
                 version,
                 backend,
                 peers,
                 traffic,
-                authority,
+                caGeneration,
                 digest,
-                refused,
-                awaits,
-                pairs,
-                open,
+                rejectedNetmaps,
+                pendingHandshakes,
+                tunnels,
+                filterError,
                 null,
                 exitSubnets,
                 onDemand,

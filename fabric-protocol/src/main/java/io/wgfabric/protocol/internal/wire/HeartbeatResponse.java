@@ -11,14 +11,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param seen the node's WireGuard endpoint on the main interface slot, as observed by this manager; null if they have
  *     no session
- * @param duty what the node must monitor; null unless it takes part in failover
+ * @param monitoring what the node must monitor; null unless it takes part in failover
  * @param idle whether the node's watch stream now proves its liveness, so that it may skip unchanged heartbeats; null
  *     if the node did not request this
  * @param staticPeers the peers that need permanent tunnels; null unless the node connects on demand
  */
 public record HeartbeatResponse(
         @Nullable Endpoint seen,
-        @Nullable MonitoringAssignment duty,
+        @Nullable MonitoringAssignment monitoring,
         @Nullable Boolean idle,
         @Nullable StaticPeers staticPeers) {
     /**
@@ -36,10 +36,10 @@ public record HeartbeatResponse(
      * A manager's instruction to a node to monitor routes for failover. The node then sends a heartbeat with a {@link
      * Heartbeat.ForwardingReport} every second.
      *
-     * @param networks the subnets that it shares with another router
-     * @param calls the devices of a failed gateway, with which this node must initiate a handshake
+     * @param subnets the subnets that it shares with another router
+     * @param devicesToContact the devices of a failed gateway, with which this node must initiate a handshake
      */
-    public record MonitoringAssignment(List<Prefix> networks, List<DeviceEndpoint> calls) {}
+    public record MonitoringAssignment(List<Prefix> subnets, List<DeviceEndpoint> devicesToContact) {}
 
     /**
      * The last known UDP endpoint of an agentless WireGuard client (device).

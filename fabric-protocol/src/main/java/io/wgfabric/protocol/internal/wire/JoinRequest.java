@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * The body of {@code POST /v1/join}, which admits a node in a single request. A retry with the same request ID and
  * keys, including the TLS key, returns the same result without consuming another token use.
  *
- * @param request the idempotency key of this join
+ * @param requestId the idempotency key of this join
  * @param token the secret join token
  * @param role the role to join with, which must be that of the token
  * @param name the name that the node asks for; a name in the token takes precedence
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 @SentByAgent
 public record JoinRequest(
-        RequestId request,
+        RequestId requestId,
         String token,
         NodeRole role,
         @Nullable NodeName name,
@@ -36,7 +36,7 @@ public record JoinRequest(
         Bytes certificateRequest) {
 
     public JoinRequest {
-        Objects.requireNonNull(request);
+        Objects.requireNonNull(requestId);
         Objects.requireNonNull(token);
         Objects.requireNonNull(role);
         keys.requireValidForAgent(role);
@@ -46,7 +46,7 @@ public record JoinRequest(
 
     @Override
     public String toString() {
-        return "JoinRequest[" + request + "]";
+        return "JoinRequest[" + requestId + "]";
     }
 
     /**

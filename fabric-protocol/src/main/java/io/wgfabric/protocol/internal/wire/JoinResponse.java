@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param cluster the cluster that the node has joined
  * @param node the new node, with its ID and overlay addresses
  * @param certificate the node certificate, in DER
- * @param authorities the cluster's CAs, the active one first; the token's CA pin matches one of them
+ * @param trustBundle the cluster's CAs, the active one first; the token's CA pin matches one of them
  * @param netmap the signed base netmap; null for a node that awaits approval
  * @param deltas the signed deltas to apply to the base netmap, in order; null if there are none
  * @param sealingKey for managers only: the sealing key, which is sent only over TLS 1.3 with a server verified by the
@@ -30,7 +30,7 @@ public record JoinResponse(
         ClusterId cluster,
         NewNode node,
         Bytes certificate,
-        List<CaCertificate> authorities,
+        List<CaCertificate> trustBundle,
         @Nullable String netmap,
         @Nullable List<String> deltas,
         @Nullable Bytes sealingKey,

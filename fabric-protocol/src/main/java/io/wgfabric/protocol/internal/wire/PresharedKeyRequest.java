@@ -18,15 +18,15 @@ public record PresharedKeyRequest(List<PeerPair> pairs) {
      * Identifies a tunnel whose pre-shared key is requested, by the WireGuard public keys of its two ends.
      *
      * @param generation the PSK generation, starting at 1
-     * @param own the requesting node's public key
-     * @param node the peer's node ID
-     * @param other the peer's public key
+     * @param ownKey the requesting node's public key
+     * @param peer the peer's node ID
+     * @param peerKey the peer's public key
      */
-    public record PeerPair(int generation, PublicKey own, NodeId node, PublicKey other) {
+    public record PeerPair(int generation, PublicKey ownKey, NodeId peer, PublicKey peerKey) {
         public PeerPair {
-            Objects.requireNonNull(own);
-            Objects.requireNonNull(node);
-            Objects.requireNonNull(other);
+            Objects.requireNonNull(ownKey);
+            Objects.requireNonNull(peer);
+            Objects.requireNonNull(peerKey);
         }
     }
 

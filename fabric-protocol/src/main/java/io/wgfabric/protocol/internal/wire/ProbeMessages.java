@@ -33,10 +33,10 @@ public final class ProbeMessages {
      * A node's report on a ping that a manager asked for.
      *
      * @param id the ID of the probe on the watch stream
-     * @param answered whether the peer answered the ping
+     * @param reachable whether the peer answered the ping
      * @param tunnel the tunnel after the ping; null if the node has no report on it
      */
     @SentByAgent
     public record ProbeResult(
-            long id, boolean answered, @Nullable TunnelStatus tunnel) {}
+            long id, boolean reachable, @Nullable TunnelStatus tunnel) {}
 }

@@ -7,13 +7,13 @@ import java.util.Objects;
 /**
  * A request to publish a node's new WireGuard public key during a key rotation.
  *
- * @param plane the interface whose key is replaced
+ * @param slot the interface whose key is replaced
  * @param key the interface's new public key
  */
 @SentByAgent
-public record PublishKeyRequest(InterfaceSlot plane, PublicKey key) {
+public record PublishKeyRequest(InterfaceSlot slot, PublicKey key) {
     public PublishKeyRequest {
-        Objects.requireNonNull(plane);
+        Objects.requireNonNull(slot);
         Objects.requireNonNull(key);
     }
 }

@@ -6,10 +6,10 @@ import java.util.List;
 /**
  * A request to replace all advertised or all approved subnet routes of a node.
  *
- * @param networks the subnets, or the default routes for an exit node; an empty list removes all
+ * @param routes the subnets, or the default routes for an exit node; an empty list removes all
  */
-public record SetRoutesRequest(List<Prefix> networks) {
+public record SetRoutesRequest(List<Prefix> routes) {
     public SetRoutesRequest {
-        networks = List.copyOf(networks);
+        routes = List.copyOf(routes);
     }
 }

@@ -93,7 +93,7 @@ class LocalNodeStoreTest {
     @Test
     void secretFilesIncludeEveryPrivateKey() {
         assertEquals(
-                Stream.of("wireguard.json", "preshared.json", "gateway.json", "tls.key")
+                Stream.of("wireguard.json", "preshared-keys.json", "gateway-keys.json", "tls.key")
                         .map(store().directory()::resolve)
                         .toList(),
                 store().files().secretFiles());
@@ -169,7 +169,7 @@ class LocalNodeStoreTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"wireguard.json", "tls.key", "tls.pub", "joining.json"})
+    @ValueSource(strings = {"wireguard.json", "tls.key", "tls.pub", "pending-join.json"})
     void neverReusesRequestIdWithDifferentKeys(String name) throws IOException {
         RequestId first = store().beginJoin("hash");
         NodePublicKeys keys = store().publicKeys();
@@ -187,7 +187,7 @@ class LocalNodeStoreTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"wireguard.json", "tls.key", "tls.pub", "joining.json"})
+    @ValueSource(strings = {"wireguard.json", "tls.key", "tls.pub", "pending-join.json"})
     void interruptedBeginJoinCanBeRetried(String name) throws IOException {
         Path blocker = block(name);
         assertThrows(IOException.class, () -> store().beginJoin("hash"));
@@ -199,7 +199,7 @@ class LocalNodeStoreTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"tls.key", "tls.crt", "authorities.json", "node.json"})
+    @ValueSource(strings = {"tls.key", "tls.crt", "trust-bundle.json", "node.json"})
     void interruptedCompleteJoinCanBeRetried(String name) throws IOException {
         RequestId request = store().beginJoin("hash");
         NodePublicKeys keys = store().publicKeys();
@@ -231,11 +231,11 @@ class LocalNodeStoreTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"node.json", "wireguard.json", "tls.key", "tls.crt", "authorities.json"})
+    @ValueSource(strings = {"node.json", "wireguard.json", "tls.key", "tls.crt", "trust-bundle.json"})
     void newJoinDiscardsFilesFromInterruptedErase(String name) throws IOException {
         joined();
         Path directory = temp.resolve("node");
-        Files.writeString(directory.resolve("seen.json"), "{\"epoch\":9,\"revision\":9}");
+        Files.writeString(directory.resolve("latest-version.json"), "{\"epoch\":9,\"revision\":9}");
         Path file = directory.resolve(name);
         Files.delete(file);
         Path blocker = Files.createDirectories(file.resolve("blocker"));
@@ -246,7 +246,7 @@ class LocalNodeStoreTest {
         store().beginJoin("hash");
         try (Stream<Path> remaining = Files.list(directory)) {
             assertEquals(
-                    Set.of("joining.json", "tls.key", "tls.pub", "wireguard.json"),
+                    Set.of("pending-join.json", "tls.key", "tls.pub", "wireguard.json"),
                     remaining.map(path -> String.valueOf(path.getFileName())).collect(Collectors.toSet()));
         }
     }

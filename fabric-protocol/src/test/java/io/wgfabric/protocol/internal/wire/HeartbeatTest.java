@@ -58,7 +58,7 @@ class HeartbeatTest {
 
     @Test
     void limitsAwaitedNodes() {
-        List<NodeId> tooMany = Collections.nCopies(Heartbeat.MAX_AWAITED + 1, NodeId.of(2));
+        List<NodeId> tooMany = Collections.nCopies(Heartbeat.MAX_PENDING_HANDSHAKES + 1, NodeId.of(2));
         assertThrows(IllegalArgumentException.class, () -> awaiting(7, tooMany));
     }
 
@@ -70,20 +70,21 @@ class HeartbeatTest {
     void limitsAndSerializesPairReports() {
         TunnelStatus pair = TunnelStatus.direct(NodeId.of(2), 12L);
         assertThrows(
-                IllegalArgumentException.class, () -> withPairs(Collections.nCopies(Heartbeat.MAX_PAIRS + 1, pair)));
+                IllegalArgumentException.class, () -> withPairs(Collections.nCopies(Heartbeat.MAX_TUNNELS + 1, pair)));
         Heartbeat heartbeat = withPairs(List.of(pair, TunnelStatus.viaHub(NodeId.of(3), NodeId.of(4))));
         String text = Json.mapper().writeValueAsString(heartbeat);
-        assertTrue(text.endsWith(",\"pairs\":[\"n-0000000000002 12\",\"n-0000000000003 via n-0000000000004\"]}"), text);
+        assertTrue(
+                text.endsWith(",\"tunnels\":[\"n-0000000000002 12\",\"n-0000000000003 via n-0000000000004\"]}"), text);
         assertEquals(heartbeat, Json.mapper().readValue(text, Heartbeat.class));
     }
 
     @Test
     void parsesHeartbeatWithoutPairReports() {
-        String json = "{\"epoch\":1,\"applied\":0,\"settled\":0,\"version\":\"1\",\"backend\":\"test\",\"peers\":0}";
+        String json = "{\"epoch\":1,\"applied\":0,\"converged\":0,\"version\":\"1\",\"backend\":\"test\",\"peers\":0}";
         Heartbeat old = Json.mapper().readValue(json, Heartbeat.class);
-        assertNull(old.pairs());
+        assertNull(old.tunnels());
         assertNull(withPairs(List.of(TunnelStatus.direct(NodeId.of(2), null)))
-                .withoutPairs()
-                .pairs());
+                .withoutTunnels()
+                .tunnels());
     }
 }

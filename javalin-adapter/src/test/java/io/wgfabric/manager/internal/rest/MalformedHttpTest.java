@@ -99,7 +99,7 @@ class MalformedHttpTest {
     @Test
     void truncatedBodyIsNotAnInternalError() throws Exception {
         try (SSLSocket socket = connect()) {
-            write(socket, "POST /v1/join HTTP/1.1\r\nHost: a\r\nContent-Length: 100\r\n\r\n{\"request\":");
+            write(socket, "POST /v1/join HTTP/1.1\r\nHost: a\r\nContent-Length: 100\r\n\r\n{\"requestId\":");
             socket.shutdownOutput();
             String response = readAll(socket);
 

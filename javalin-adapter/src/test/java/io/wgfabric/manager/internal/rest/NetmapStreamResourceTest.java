@@ -415,7 +415,7 @@ class NetmapStreamResourceTest {
             await().atMost(Duration.ofSeconds(30))
                     .until(() -> manager.context.presence().status(peer.id()) == NodePresenceTracker.Status.ONLINE);
 
-            manager.submit(new InternalCommand.OfferRoutes(peer.id(), List.of(Prefix.parse("192.168.7.0/24"))));
+            manager.submit(new InternalCommand.AdvertiseRoutes(peer.id(), List.of(Prefix.parse("192.168.7.0/24"))));
             assertFalse(requestIdle.call(), "a subnet router must not go idle");
         }
     }
@@ -438,8 +438,8 @@ class NetmapStreamResourceTest {
             watch.nextNetmap();
             manager.submit(new Command.QuarantineNode(peer.id(), "laptop lost"));
 
-            JsonNode last = watch.nextMessage("gone");
-            assertEquals("quarantined: laptop lost", last.path("gone").asString());
+            JsonNode last = watch.nextMessage("excluded");
+            assertEquals("quarantined: laptop lost", last.path("excluded").asString());
             assertEquals(revision(), last.path("revision").asLong());
             assertTrue(watch.isEnded());
         }
@@ -456,8 +456,8 @@ class NetmapStreamResourceTest {
             watch.nextNetmap();
             manager.submit(new Command.RemoveNode(peer.id(), "test"));
 
-            JsonNode last = watch.nextMessage("gone");
-            assertTrue(last.path("gone").asString().startsWith("removed: "));
+            JsonNode last = watch.nextMessage("excluded");
+            assertTrue(last.path("excluded").asString().startsWith("removed: "));
             assertEquals(revision(), last.path("revision").asLong());
             assertTrue(watch.isEnded());
         }

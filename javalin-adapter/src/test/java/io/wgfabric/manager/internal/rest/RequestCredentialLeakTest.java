@@ -51,7 +51,7 @@ class RequestCredentialLeakTest {
             assertEquals(
                     Set.of(), echoed, "secret was echoed; if the field is meant to be displayed, add it to FREE_TEXT");
             assertTrue(positions > 40, "expected more than 40 request positions to be tested, got " + positions);
-            manager.context.refusals().flush(manager.context.fabric(), "test");
+            manager.context.rejections().flush(manager.context.fabric(), "test");
             assertEquals(Set.of(), canaries.scan(admin.send("GET", "/metrics").body()));
             byte[] state = StateCodec.encode(
                     manager.context.fabric().freshState().toCompletableFuture().join());

@@ -81,7 +81,7 @@ public final class BenchmarkCertificateAuthority {
             KeyStore keyStore = KeyStore.getInstance("PKCS12");
             keyStore.load(null, null);
             keyStore.setKeyEntry("own", memberKeys.getPrivate(), PASSWORD, new Certificate[] {signed, caCertificate});
-            keyStore.setCertificateEntry("authority", caCertificate);
+            keyStore.setCertificateEntry("ca", caCertificate);
             keyStore.store(out, PASSWORD);
         } catch (GeneralSecurityException | OperatorCreationException e) {
             throw new IllegalStateException(e);

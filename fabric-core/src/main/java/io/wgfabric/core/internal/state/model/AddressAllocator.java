@@ -31,7 +31,7 @@ import org.pcollections.TreePMap;
  * have to track every address that it ever allocated.
  *
  * @param leases the node that leases each address
- * @param holds addresses in cool-down or held for a token, including expired holds
+ * @param holds addresses in cooldown or held for a token, including expired holds
  * @param expiryQueue the holds on unreserved addresses, ordered by expiry
  * @param reserved the node name for which each address is reserved
  * @param reservationsByName the reserved addresses, indexed by name and address family
@@ -262,7 +262,7 @@ public record AddressAllocator(
         }
         return hold.token() != null
                 ? MessageCode.ADDRESS_UNAVAILABLE_HELD.with(address, hold.token(), hold.until())
-                : MessageCode.ADDRESS_IN_COOL_DOWN.with(address, hold.until());
+                : MessageCode.ADDRESS_IN_COOLDOWN.with(address, hold.until());
     }
 
     public @Nullable Address reservedFor(NodeName name, boolean v4) {
@@ -310,7 +310,7 @@ public record AddressAllocator(
         } else if (owner != null) {
             state = AddressStatus.State.RESERVED;
         } else if (hold != null) {
-            state = hold.token() == null ? AddressStatus.State.RESTING : AddressStatus.State.HELD;
+            state = hold.token() == null ? AddressStatus.State.COOLDOWN : AddressStatus.State.HELD;
         } else {
             state = AddressStatus.State.FREE;
         }
@@ -359,7 +359,7 @@ public record AddressAllocator(
     /** Frees the IP address that was reserved for a join token. Call it once the token is no longer usable. */
     public AddressAllocator endTokenHold(Address address, TokenId token) {
         AddressHold hold = holds.get(address);
-        return hold != null && token.equals(hold.token()) ? endCoolDown(address) : this;
+        return hold != null && token.equals(hold.token()) ? endCooldown(address) : this;
     }
 
     /** Reserves an IP address for the node with the given name. The caller must have checked that this is allowed. */
@@ -392,7 +392,7 @@ public record AddressAllocator(
     }
 
     /** Makes a released IP address available again. Called for an unreserved address once its reuse delay has ended. */
-    public AddressAllocator endCoolDown(Address address) {
+    public AddressAllocator endCooldown(Address address) {
         return with(leases, holds.minus(address), queueWithout(address), free.plus(address, poolOf(address)));
     }
 

@@ -35,7 +35,7 @@ public record AuditLogHashChain(TreePMap<Long, AuditEntry> entries, long count, 
                 next.revision(),
                 next.time(),
                 next.actor(),
-                next.request(),
+                next.requestId(),
                 next.action(),
                 next.subject(),
                 next.outcome(),
@@ -99,8 +99,8 @@ public record AuditLogHashChain(TreePMap<Long, AuditEntry> entries, long count, 
                 entry.time().toString(),
                 entry.actor().kind().name(),
                 entry.actor().id(),
-                entry.actor().from(),
-                entry.request().text(),
+                entry.actor().remoteAddress(),
+                entry.requestId().text(),
                 entry.action(),
                 entry.subject(),
                 entry.outcome(),
@@ -109,7 +109,7 @@ public record AuditLogHashChain(TreePMap<Long, AuditEntry> entries, long count, 
         Actor.User user = entry.actor().user();
         if (user != null) {
             fields.addAll(List.of(
-                    user.issuer(), user.subject(), user.name(), user.access().name()));
+                    user.issuer(), user.subject(), user.name(), user.role().name()));
         }
         List<byte[]> parts = new ArrayList<>();
         parts.add(previousHash.toArray());

@@ -16,7 +16,7 @@ import java.util.Objects;
  * @param manager the Raft member ID of the proposer
  */
 public record CommandEnvelope(
-        Instant time, Instant uptime, String manager, Actor actor, RequestId request, Command command) {
+        Instant time, Instant uptime, String manager, Actor actor, RequestId requestId, Command command) {
     /** The placeholder timestamp for a command whose time is unknown. It never advances the state's time. */
     public static final Instant UNKNOWN_TIME = Instant.EPOCH;
 
@@ -33,7 +33,7 @@ public record CommandEnvelope(
         }
         Objects.requireNonNull(manager);
         Objects.requireNonNull(actor);
-        Objects.requireNonNull(request);
+        Objects.requireNonNull(requestId);
         Objects.requireNonNull(command);
         if (uptime.isBefore(Instant.EPOCH) || uptime.isAfter(MAX_TIME)) {
             throw new IllegalArgumentException("cluster uptime is out of range: " + uptime);
@@ -41,6 +41,6 @@ public record CommandEnvelope(
     }
 
     public CommandEnvelope proposedBy(String member) {
-        return new CommandEnvelope(time, uptime, member, actor, request, command);
+        return new CommandEnvelope(time, uptime, member, actor, requestId, command);
     }
 }

@@ -26,7 +26,7 @@ import org.pcollections.TreePMap;
  * The complete replicated state at one revision. Immutable and structurally shared, so it can be published by assigning
  * a single reference.
  *
- * @param routineAudit the audit log of nodes' updates of themselves and of automatic commands
+ * @param nodeAudit the audit log of nodes' updates of themselves and of automatic commands
  */
 public record FabricState(
         Revision revision,
@@ -40,7 +40,7 @@ public record FabricState(
         AddressAllocator addresses,
         IdempotencyTable requests,
         AuditLogHashChain audit,
-        AuditLogHashChain routineAudit) {
+        AuditLogHashChain nodeAudit) {
 
     /** The cluster's cryptographic keys. Holds encrypted private keys, public keys and their rotation state. */
     public record Keyring(

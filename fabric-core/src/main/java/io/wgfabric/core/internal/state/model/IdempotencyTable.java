@@ -25,16 +25,16 @@ public record IdempotencyTable(
         TreePMap<RequestKey, StoredOutcome> outcomes, TreePMap<Long, RequestKey> order, Instant uptime) {
 
     /** A request ID qualified by the caller's identity. One caller thus cannot use up another's IDs. */
-    public record RequestKey(Actor.Kind kind, String actor, RequestId request) implements Comparable<RequestKey> {
+    public record RequestKey(Actor.Kind kind, String actor, RequestId requestId) implements Comparable<RequestKey> {
         public static RequestKey of(CommandEnvelope envelope) {
-            return new RequestKey(envelope.actor().kind(), envelope.actor().id(), envelope.request());
+            return new RequestKey(envelope.actor().kind(), envelope.actor().id(), envelope.requestId());
         }
 
         @Override
         public int compareTo(RequestKey other) {
             int byKind = kind.compareTo(other.kind);
             int byActor = byKind != 0 ? byKind : actor.compareTo(other.actor);
-            return byActor != 0 ? byActor : request.compareTo(other.request);
+            return byActor != 0 ? byActor : requestId.compareTo(other.requestId);
         }
     }
 

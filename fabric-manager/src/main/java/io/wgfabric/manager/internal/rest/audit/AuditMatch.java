@@ -25,7 +25,7 @@ public record AuditMatch(
         @Nullable String subjectName) {
     static AuditMatch of(AuditEntry entry, boolean nodeLog, Map<String, String> namesById) {
         Actor actor = entry.actor();
-        boolean rejected = !entry.outcome().equals("accepted") || entry.action().equals("record-refusal");
+        boolean rejected = !entry.outcome().equals("accepted") || entry.action().equals("record-rejection");
         String actorName = actor.user() == null ? namesById.get(actor.id()) : actor.label();
         return new AuditMatch(AuditEntryInfo.of(entry), nodeLog, rejected, actorName, namesById.get(entry.subject()));
     }
@@ -51,7 +51,7 @@ public record AuditMatch(
                         entry.action(),
                         entry.actor().id(),
                         actorName,
-                        entry.actor().from(),
+                        entry.actor().remoteAddress(),
                         entry.subject(),
                         subjectName,
                         entry.outcome(),

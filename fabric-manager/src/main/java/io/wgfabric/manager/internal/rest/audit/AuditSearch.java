@@ -93,7 +93,7 @@ public final class AuditSearch {
         view.operators().forEach(operator -> names.put(operator.id().text(), operator.name()));
         return Stream.concat(
                         view.audit().stream().map(entry -> AuditMatch.of(entry, false, names)),
-                        view.routineAudit().stream().map(entry -> AuditMatch.of(entry, true, names)))
+                        view.nodeAudit().stream().map(entry -> AuditMatch.of(entry, true, names)))
                 .sorted(Comparator.comparingLong(AuditMatch::revision).reversed())
                 .toList();
     }

@@ -6,8 +6,8 @@ import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.RemovedNode;
-import io.wgfabric.api.security.AccessLevel;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.command.Fabric;
 import io.wgfabric.core.internal.crypto.OperatorCredential;
 import io.wgfabric.core.internal.manager.RejectedRequestAuditor;
@@ -269,7 +269,7 @@ public final class AuthFilter {
     /** Rejects a write request if its API credential has exceeded the rate limit; admins are exempt. */
     public void rateLimitWrite(ApiCallerIdentity caller) {
         if (caller instanceof ApiCallerIdentity.ApiUser user
-                && user.access() != AccessLevel.ADMIN
+                && user.access() != OperatorRole.ADMIN
                 && !operatorLimiter.tryAcquire(user.id())) {
             throw rateLimited("too many changes by this operator; retry later or use an admin credential");
         }

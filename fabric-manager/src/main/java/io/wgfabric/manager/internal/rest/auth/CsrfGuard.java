@@ -15,7 +15,7 @@ public final class CsrfGuard {
     /**
      * The CSRF protection header. The web UI sends it with every write request, and a cross-site form or image cannot.
      */
-    public static final String HEADER = "Fabric-Page";
+    public static final String HEADER = "Fabric-CSRF";
 
     private static final Set<String> SAFE_METHODS = Set.of("GET", "HEAD");
 

@@ -47,7 +47,7 @@ public final class IdentityProviderResource {
             validated(() -> ProviderTrustManager.context(provider.ca()));
         }
         String secret = settings.clientSecret();
-        if (exchange.booleanParam("dryRun")) {
+        if (exchange.booleanParam("dry-run")) {
             support.respondToRead(
                     exchange, read -> toResponse(provider, !oidc.store().matches(provider, secret)));
         } else {

@@ -1,8 +1,8 @@
 package io.wgfabric.manager.internal.rest.auth;
 
 import io.wgfabric.api.internal.state.IdentityProvider;
-import io.wgfabric.api.security.AccessLevel;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.manager.internal.oidc.ProviderClaims;
 import io.wgfabric.manager.internal.oidc.SignInRejectedException;
 import java.time.Instant;
@@ -48,7 +48,7 @@ record VerifiedUser(String subject, String name, List<String> groups, Instant ve
         if (isExpired(provider, now)) {
             throw new SignInRejectedException("the sign-in of " + name + " has expired; sign in again");
         }
-        AccessLevel access = provider.accessLevelFor(groups)
+        OperatorRole access = provider.accessLevelFor(groups)
                 .orElseThrow(() -> new SignInRejectedException(
                         name + " is in no group that has a role in this cluster; signIn.roles maps no value of the '"
                                 + provider.groupsClaim() + "' claim: " + groups));
@@ -57,7 +57,7 @@ record VerifiedUser(String subject, String name, List<String> groups, Instant ve
 
     /** Keeps only the group that grants the highest role, so that a credential fits in a request header. */
     VerifiedUser withHighestGroup(IdentityProvider provider) {
-        Optional<AccessLevel> highest = provider.accessLevelFor(groups);
+        Optional<OperatorRole> highest = provider.accessLevelFor(groups);
         List<String> group = groups.stream()
                 .filter(each -> provider.accessLevelFor(List.of(each)).equals(highest))
                 .limit(1)

@@ -12,7 +12,7 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.DnsName;
 import io.wgfabric.api.net.DnsRecord;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.security.AccessLevel;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.crypto.OperatorCredential;
 import io.wgfabric.protocol.internal.codec.Json;
 import java.time.Duration;
@@ -86,9 +86,9 @@ public final class ApiRequests {
     /**
      * A request to enable or disable WireGuard preshared keys (PSKs).
      *
-     * @param on whether each pair of nodes uses a PSK
+     * @param enabled whether each pair of nodes uses a PSK
      */
-    public record SetPresharedKeysRequest(boolean on) {}
+    public record SetPresharedKeysRequest(boolean enabled) {}
 
     /**
      * A request to isolate a node from all other nodes.
@@ -145,19 +145,19 @@ public final class ApiRequests {
      *
      * @param id a random ID that the client chooses
      * @param name the unique name of the person or program that uses the credential
-     * @param access the role that the credential grants
+     * @param role the role that the credential grants
      * @param secretHash the SHA-256 of the 32-byte secret
      */
     public record CreateOperatorRequest(
             OperatorId id,
             String name,
-            @TextOf(AccessLevel.class) String access,
+            @TextOf(OperatorRole.class) String role,
             Bytes secretHash) {
         /**
          * Converts this request to an {@link Operator}. Throws {@link IllegalArgumentException} for an invalid field.
          */
         public Operator operator() {
-            return new Operator(id, name, AccessLevel.parse(access), secretHash);
+            return new Operator(id, name, OperatorRole.parse(role), secretHash);
         }
     }
 
@@ -181,7 +181,7 @@ public final class ApiRequests {
     public record IdentityProviderSettings(
             String issuer,
             String client,
-            Map<String, @TextOf(AccessLevel.class) String> roles,
+            Map<String, @TextOf(OperatorRole.class) String> roles,
             @Nullable List<String> scopes,
             @Nullable String groupsClaim,
             @Nullable Integer recheckSeconds,
@@ -227,8 +227,8 @@ public final class ApiRequests {
                 throw new IllegalArgumentException("identity provider settings must not contain an operator credential;"
                         + " remove the value that starts with '" + OperatorCredential.PREFIX + "'");
             }
-            Map<String, AccessLevel> parsed = new TreeMap<>();
-            roles.forEach((group, access) -> parsed.put(group, AccessLevel.parse(access)));
+            Map<String, OperatorRole> parsed = new TreeMap<>();
+            roles.forEach((group, access) -> parsed.put(group, OperatorRole.parse(access)));
             return new IdentityProvider(
                     issuer,
                     client,

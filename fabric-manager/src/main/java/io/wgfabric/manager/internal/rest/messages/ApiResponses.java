@@ -6,7 +6,7 @@ import io.wgfabric.api.internal.TextOf;
 import io.wgfabric.api.internal.TunnelStatus;
 import io.wgfabric.api.internal.state.OperatorId;
 import io.wgfabric.api.internal.state.Topology;
-import io.wgfabric.api.security.AccessLevel;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.manager.client.model.PolicyVersionInfo;
 import java.time.Instant;
 import java.util.List;
@@ -23,22 +23,22 @@ public final class ApiResponses {
      * @param rotateEverySeconds the age at which keys are rotated automatically; absent if disabled
      * @param hubs the names of the hubs
      * @param presharedKeys whether tunnels use PSKs
-     * @param toBeRotated the number of active nodes whose keys predate the last change of the PSK setting
+     * @param pendingRotations the number of active nodes whose keys predate the last change of the PSK setting
      */
     public record MeshResponse(
             @TextOf(Topology.class) String topology,
             @Nullable Long rotateEverySeconds,
             List<NodeName> hubs,
             boolean presharedKeys,
-            long toBeRotated) {}
+            long pendingRotations) {}
 
     /**
      * One node's status reports on its tunnels that are not idle, in compact form.
      *
      * @param node the ID of the reporting node
-     * @param pairs one report for each peer
+     * @param tunnels one report for each peer
      */
-    public record NodeTunnelReports(NodeId node, List<TunnelStatus> pairs) {}
+    public record NodeTunnelReports(NodeId node, List<TunnelStatus> tunnels) {}
 
     /**
      * The history of the access policy.
@@ -52,26 +52,26 @@ public final class ApiResponses {
      *
      * @param operator the ID of the caller's credential; absent for an OpenID Connect user
      * @param name the caller's display name
-     * @param access the caller's current role
-     * @param ends when the session expires unless it is used again; absent if the caller presented a credential
+     * @param role the caller's current role
+     * @param expires when the session expires unless it is used again; absent if the caller presented a credential
      */
     public record SessionInfo(
             @Nullable OperatorId operator,
             String name,
-            @TextOf(AccessLevel.class) String access,
-            @Nullable Instant ends) {}
+            @TextOf(OperatorRole.class) String role,
+            @Nullable Instant expires) {}
 
     /**
      * The caller's sign-in status and the means of signing in.
      *
      * @param session the current session; absent if the caller is not signed in
      * @param provider the settings for single sign-on; absent if the cluster has no identity provider
-     * @param authorization the provider's authorization URL for the browser; absent unless requested
+     * @param authorizationUrl the provider's authorization URL for the browser; absent unless requested
      */
     public record SignInOptions(
             @Nullable SessionInfo session,
             @Nullable IdentityProviderInfo provider,
-            @Nullable String authorization) {}
+            @Nullable String authorizationUrl) {}
 
     /**
      * The public settings of the identity provider.
@@ -128,7 +128,7 @@ public final class ApiResponses {
      *
      * @param before the cluster's recorded time before the correction
      * @param now the cluster's recorded time after the correction
-     * @param letIn the nodes whose quarantine had expired because of the incorrect time
+     * @param releasedEarly the nodes whose quarantine had expired because of the incorrect time
      */
-    public record SetTimeResponse(Instant before, Instant now, List<NodeName> letIn) {}
+    public record SetTimeResponse(Instant before, Instant now, List<NodeName> releasedEarly) {}
 }

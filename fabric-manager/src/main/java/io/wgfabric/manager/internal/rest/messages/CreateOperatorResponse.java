@@ -4,7 +4,7 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.internal.TextOf;
 import io.wgfabric.api.internal.state.OperatorId;
-import io.wgfabric.api.security.AccessLevel;
+import io.wgfabric.api.security.OperatorRole;
 import java.util.List;
 
 /**
@@ -13,15 +13,15 @@ import java.util.List;
  *
  * @param id the ID that the client chose
  * @param name the unique name of the person or program that uses the credential
- * @param access the role that the credential grants
+ * @param role the role that the credential grants
  * @param cluster the cluster in which the credential is valid
  * @param managers the {@code HOST:PORT} of each REST API
- * @param authority the cluster's CA certificate, in DER
+ * @param caCertificate the cluster's CA certificate, in DER
  */
 public record CreateOperatorResponse(
         OperatorId id,
         String name,
-        @TextOf(AccessLevel.class) String access,
+        @TextOf(OperatorRole.class) String role,
         ClusterId cluster,
         List<String> managers,
-        Bytes authority) {}
+        Bytes caCertificate) {}

@@ -12,27 +12,27 @@ import org.jspecify.annotations.Nullable;
  * @param key what the key signs
  * @param state the progress of its rotation
  * @param oldest the oldest generation whose signatures are still trusted
- * @param used the active generation, which signs
+ * @param active the active generation, which signs
  * @param newest the newest published generation
  * @param since when that state began
- * @param behind for {@code authority} only: the number of nodes, including pending and quarantined ones, that are not
+ * @param outdatedNodes for {@code ca} only: the number of nodes, including pending and quarantined ones, that are not
  *     known to have a certificate from the active CA and would be locked out if the old CA were retired now
  */
 public record SigningKeyInfo(
         @TextOf(SigningKeyType.class) String key,
         @TextOf(State.class) String state,
         int oldest,
-        int used,
+        int active,
         int newest,
         Instant since,
-        @Nullable Integer behind) {
+        @Nullable Integer outdatedNodes) {
     /** The progress of a signing key's rotation. */
     public enum State implements TextEnum {
         /** No rotation is in progress. */
-        AT_REST,
+        STABLE,
         /** The next key is published, but does not sign yet. */
-        NEXT_KNOWN,
+        PUBLISHING,
         /** The new key signs, and the old one is still trusted. */
-        OLD_KEPT
+        RETIRING
     }
 }

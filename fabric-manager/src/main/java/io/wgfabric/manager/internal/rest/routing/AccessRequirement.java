@@ -4,7 +4,7 @@ import io.wgfabric.api.ApiProblemType;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.internal.state.Node;
-import io.wgfabric.api.security.AccessLevel;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity.ApiUser;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity.ExpiredNode;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity.Member;
@@ -63,8 +63,8 @@ public enum AccessRequirement {
                         && member.node().isActive()
                         && member.node().isManager();
             case VIEWER -> caller instanceof ApiUser;
-            case OPERATOR -> caller instanceof ApiUser user && user.access() != AccessLevel.VIEWER;
-            case ADMIN -> caller instanceof ApiUser user && user.access() == AccessLevel.ADMIN;
+            case OPERATOR -> caller instanceof ApiUser user && user.access() != OperatorRole.VIEWER;
+            case ADMIN -> caller instanceof ApiUser user && user.access() == OperatorRole.ADMIN;
             case LOOPBACK -> isLoopback(caller.remoteAddress());
         };
     }

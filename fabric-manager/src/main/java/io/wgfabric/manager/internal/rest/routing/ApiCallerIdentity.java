@@ -4,8 +4,8 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Operator;
-import io.wgfabric.api.security.AccessLevel;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.OperatorRole;
 import org.jspecify.annotations.Nullable;
 
 /** The identity of a request's sender, as determined when the request arrived. */
@@ -79,7 +79,7 @@ public sealed interface ApiCallerIdentity {
 
         String name();
 
-        AccessLevel access();
+        OperatorRole access();
     }
 
     /** A user authenticated through OpenID Connect. */
@@ -95,8 +95,8 @@ public sealed interface ApiCallerIdentity {
         }
 
         @Override
-        public AccessLevel access() {
-            return user.access();
+        public OperatorRole access() {
+            return user.role();
         }
 
         @Override
@@ -113,8 +113,8 @@ public sealed interface ApiCallerIdentity {
         }
 
         @Override
-        public AccessLevel access() {
-            return operator.access();
+        public OperatorRole access() {
+            return operator.role();
         }
 
         @Override

@@ -16,10 +16,10 @@ import io.wgfabric.manager.client.model.CreateTokenResponse;
 import io.wgfabric.manager.client.model.DnsNameInfo;
 import io.wgfabric.manager.client.model.DnsResponse;
 import io.wgfabric.manager.client.model.NodeInfo;
-import io.wgfabric.manager.client.model.PairInfo;
 import io.wgfabric.manager.client.model.PolicyResponse;
 import io.wgfabric.manager.client.model.ProbeResponse;
 import io.wgfabric.manager.client.model.StatusResponse;
+import io.wgfabric.manager.client.model.TunnelInfo;
 import io.wgfabric.manager.internal.rest.messages.ApiResponses;
 import io.wgfabric.manager.internal.rest.messages.CreateOperatorResponse;
 import io.wgfabric.manager.internal.rest.messages.SigningKeyInfo;
@@ -41,7 +41,7 @@ final class SchemaNames {
             entry(ApiResponses.IdentityProviderInfo.class, "SignInProvider"),
             entry(ApiResponses.IdentityProviderResponse.class, "IdentityProviderStatus"),
             entry(ApiResponses.MeshResponse.class, "MeshSettings"),
-            entry(PairInfo.class, "Tunnel"),
+            entry(TunnelInfo.class, "Tunnel"),
             entry(PolicyResponse.class, "PolicyStatus"),
             entry(ApiResponses.SetTimeResponse.class, "TimeCorrection"),
             entry(CertificateResponse.class, "RenewedCertificate"),

@@ -211,11 +211,11 @@ class NetmapStreamTest {
         NetmapStream stream = newStream(position(1));
         stream.publish(new NetmapUpdate(history.get(1)));
         stream.publish(new NetmapUpdate(history.get(2)));
-        stream.finish("{\"gone\":\"removed\"}\n".getBytes(StandardCharsets.UTF_8));
+        stream.finish("{\"excluded\":\"removed\"}\n".getBytes(StandardCharsets.UTF_8));
         stream.publish(new NetmapUpdate(history.get(2)));
         drain();
         assertEquals(2, received.size());
-        assertEquals("{\"gone\":\"removed\"}", received.get(1));
+        assertEquals("{\"excluded\":\"removed\"}", received.get(1));
         assertTrue(ended);
     }
 

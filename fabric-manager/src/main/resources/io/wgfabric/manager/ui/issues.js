@@ -17,7 +17,7 @@ function nodeIssues(node, cluster) {
     return issue(true, ["is a manager that is not participating in Raft. Start it, or remove it if its disk is lost."], "Remove");
   }
   if (node.device) return [];
-  if (node.open) return issue(true, [`has no packet filter: ${node.open}`], "Quarantine");
+  if (node.filterError) return issue(true, [`has no packet filter: ${node.filterError}`], "Quarantine");
   if (node.cause?.startsWith("cannot pass traffic")) return issue(true, [node.cause]);
   if (node.status === "offline") return issue(true, ["went offline ", relativeTime(node.statusSince), ". Check its agent, or remove the node if it no longer exists."], "Remove");
   if (node.status === "suspect") return issue(false, ["is missing heartbeats"]);
@@ -49,7 +49,7 @@ export function panel(cluster, nodes, context) {
   if (issues.length === 0) {
     return el("p", { class: "notice good" }, "All nodes are healthy");
   }
-  return el("section", { class: `trouble ${severityClass(issues)}` },
+  return el("section", { class: `issues ${severityClass(issues)}` },
     el("h2", {}, summary(issues)),
     el("ul", {}, ...issues.slice(0, MAX_LISTED_ISSUES).map((issue) =>
       el("li", { class: issue.critical ? "grave" : "mild" },

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param handshakeSeconds the age of the latest handshake; absent unless the path is direct
  * @param transport the protocol between the reporting node and the relay; absent unless relayed
  */
-public record PairInfo(
+public record TunnelInfo(
         NodeId node,
         NodeName name,
         @TextOf(TunnelPath.class) String path,

@@ -2,14 +2,14 @@ package io.wgfabric.api.security;
 
 import io.wgfabric.api.common.TextEnum;
 
-/** The access level (role) of an operator or user. Each level includes the permissions of those before it. */
-public enum AccessLevel implements TextEnum {
+/** The role (role) of an operator or user. Each level includes the permissions of those before it. */
+public enum OperatorRole implements TextEnum {
     VIEWER,
     OPERATOR,
     ADMIN;
 
-    public static AccessLevel parse(String text) {
-        for (AccessLevel access : values()) {
+    public static OperatorRole parse(String text) {
+        for (OperatorRole access : values()) {
             if (access.text().equals(text)) {
                 return access;
             }
