@@ -80,12 +80,6 @@ final class ServerOptions {
     private @Nullable Integer sparePort;
 
     @Option(
-            names = "--stun-port",
-            paramLabel = "PORT",
-            description = "UDP port on which to serve STUN. Agents query port 3478 only. Default: disabled.")
-    private @Nullable Integer stunPort;
-
-    @Option(
             names = "--interface",
             paramLabel = "NAME",
             description = "WireGuard interface name, for a new manager only. Default: wgf0.")
@@ -138,7 +132,6 @@ final class ServerOptions {
                 ServerSettings.DEFAULT_REPLICATION_PORT,
                 ports.main(),
                 ports.spare(),
-                0,
                 mainInterface,
                 true));
     }
@@ -163,7 +156,6 @@ final class ServerOptions {
                 orDefault(replicationPort, previous.replicationPort()),
                 orDefault(wireguardPort, previous.wireguardPort()),
                 orDefault(sparePort, previous.sparePort()),
-                orDefault(stunPort, previous.stunPort()),
                 interfaceName == null ? previous.interfaceName() : interfaceName,
                 previous.tunnel() && !noTunnel,
                 previous.sealingKey(),

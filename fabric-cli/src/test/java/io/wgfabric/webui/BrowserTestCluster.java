@@ -7,7 +7,6 @@ import io.wgfabric.api.internal.TunnelStatus;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.KeyRotation;
 import io.wgfabric.api.internal.state.Operator;
-import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.policy.AccessPolicy;
@@ -33,7 +32,6 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeSet;
 
 /** An in-process cluster for browser tests. Its managers are real; its simulated nodes have no tunnels. */
@@ -77,7 +75,6 @@ final class BrowserTestCluster implements AutoCloseable {
                 base.replicationPort(),
                 base.wireguardPort(),
                 base.sparePort(),
-                0,
                 base.interfaceName(),
                 true);
     }
@@ -103,10 +100,6 @@ final class BrowserTestCluster implements AutoCloseable {
             String name = store.identity().name().text();
             nodes.startHeartbeats(name, store);
             return new RunningAgent() {
-                @Override
-                public Optional<Endpoint> observedEndpoint(NodeId other) {
-                    return Optional.empty();
-                }
 
                 @Override
                 public void close() {

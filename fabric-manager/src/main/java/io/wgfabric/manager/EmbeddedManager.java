@@ -23,7 +23,6 @@ import io.wgfabric.manager.internal.storage.DataDirectory;
 import io.wgfabric.manager.internal.storage.HostPort;
 import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.protocol.internal.node.AgentLauncher;
-import io.wgfabric.protocol.internal.relay.StunCodec;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -464,7 +463,7 @@ public final class EmbeddedManager implements AutoCloseable {
 
         /**
          * Enables a WireGuard interface on this manager, so that it acts as a hub and relay for the nodes. Requires
-         * {@code CAP_NET_ADMIN}, the same programs as an agent, and UDP ports 51820, 51821 and 3478.
+         * {@code CAP_NET_ADMIN}, the same programs as an agent, and UDP ports 51820 and 51821.
          *
          * @throws IllegalStateException if the application lacks the dependency {@code io.wgfabric:fabric-agent}
          */
@@ -538,7 +537,6 @@ public final class EmbeddedManager implements AutoCloseable {
                     replicationPort,
                     ServerSettings.DEFAULT_WIREGUARD_PORT,
                     ServerSettings.DEFAULT_WIREGUARD_PORT + 1,
-                    tunnel ? StunCodec.PORT : 0,
                     ServerSettings.DEFAULT_INTERFACE,
                     tunnel);
         }

@@ -24,7 +24,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 
 /**
- * A fake peer that joins like an agent, but has random keys and no WireGuard interface. It always uses the same request
+ * A fake peer that joins as a plain WireGuard node, with random keys and no interface. It always uses the same request
  * ID and keys, so a second join with the same token is a retry.
  */
 public final class TestPeer {
@@ -52,7 +52,7 @@ public final class TestPeer {
     private TestPeer(String name, PublicKey key, List<Address> addresses) {
         this.name = new NodeName(name);
         keys = new NodePublicKeys(key, randomKey());
-        endpoints = new NodeEndpoints(addresses, 51820, 51821);
+        endpoints = NodeEndpoints.fixedAt(addresses, 51820);
     }
 
     private static PublicKey randomKey() {

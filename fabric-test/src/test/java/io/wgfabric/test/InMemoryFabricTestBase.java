@@ -13,6 +13,7 @@ import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.NodeConfig;
 import io.wgfabric.core.internal.command.Command;
@@ -79,8 +80,16 @@ abstract class InMemoryFabricTestBase {
         return new TestPeer(name, Address.parse(endpoint)).join(fabric);
     }
 
+    /** Joins a node that, unlike a {@link TestPeer}, claims to run an agent. */
+    final Node joinAgent(String name, String endpoint) {
+        Node node = join(name, endpoint);
+        submit(new InternalCommand.UpdateNode(
+                node.id(), new NodeEndpoints(node.endpoints().addresses(), 51820, 51821), null));
+        return node;
+    }
+
     final Node joinHub() {
-        Node hub = join("hub", "192.0.2.1");
+        Node hub = joinAgent("hub", "192.0.2.1");
         submit(new InternalCommand.AdvertiseRoutes(hub.id(), List.of(POOL)));
         submit(new Command.SetHub(hub.id(), true));
         return hub;

@@ -95,7 +95,7 @@ final class NodeConfigTest extends InMemoryFabricTestBase {
     }
 
     @Test
-    void meshNodeReachesNodesBehindNatThroughRelay() {
+    void meshNodeAcceptsEachAddressOnlyFromItsOwner() {
         joinHub();
         Node box = join("box");
         join("hidden");
@@ -106,9 +106,14 @@ final class NodeConfigTest extends InMemoryFabricTestBase {
 
         assertEquals(
                 Map.of(
-                        "hub", "[10.20.0.1/32, 10.20.0.3/32]",
-                        "router", "[10.20.0.4/32, 192.168.7.0/24]",
-                        "exit", "[10.20.0.5/32]"),
+                        "hub",
+                        "[10.20.0.1/32]",
+                        "hidden",
+                        "[10.20.0.3/32]",
+                        "router",
+                        "[10.20.0.4/32, 192.168.7.0/24]",
+                        "exit",
+                        "[10.20.0.5/32]"),
                 allowedIps(box));
     }
 
@@ -161,10 +166,21 @@ final class NodeConfigTest extends InMemoryFabricTestBase {
     @Test
     void refusesWgQuickDuringKeyRotation() {
         Node box = join("box");
-        Node other = join("other");
+        Node other = joinAgent("other", "192.0.2.2");
         submit(new Command.RotateNodeKey(other.id()));
         assertNoWgQuick(Reason.ROTATION_WRONG_PHASE, "key rotation", box);
-        assertNoWgQuick(Reason.ROTATION_WRONG_PHASE, "key rotation", other);
+    }
+
+    @Test
+    void refusesWgQuickForNodeWithAgent() {
+        assertNoWgQuick(Reason.NODE_WRONG_STATE, "expect it to run an agent", joinAgent("box", "192.0.2.2"));
+    }
+
+    @Test
+    void refusesKeyRotationOfPlainNode() {
+        var rotate = new Command.RotateNodeKey(join("box").id());
+        var rejected = assertThrows(CommandRejectedException.class, () -> submit(rotate));
+        assertTrue(rejected.rejection().message().contains("plain WireGuard"), rejected::getMessage);
     }
 
     @Test

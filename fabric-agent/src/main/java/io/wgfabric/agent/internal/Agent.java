@@ -3,7 +3,9 @@ package io.wgfabric.agent.internal;
 import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.internal.host.HostNetwork;
 import io.wgfabric.agent.internal.metrics.MetricsFileWriter;
+import io.wgfabric.agent.internal.paths.PathCoordinator;
 import io.wgfabric.agent.internal.system.AgentClock;
+import io.wgfabric.agent.internal.system.ReconcileScheduler;
 import io.wgfabric.agent.internal.underlay.InterfaceSnapshot;
 import io.wgfabric.agent.internal.underlay.LocalNetworkMonitor;
 import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
@@ -12,7 +14,6 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.NetmapVerifier;
@@ -26,7 +27,6 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -227,23 +227,6 @@ public final class Agent implements AgentLauncher.RunningAgent {
         if (writer != null) {
             writer.close();
         }
-    }
-
-    /**
-     * Returns a peer's endpoint as last reported by WireGuard. Ignores the temporary interface used in key rotations.
-     * Never blocks: a stale value triggers a refresh for the next call.
-     */
-    @Override
-    public Optional<Endpoint> observedEndpoint(NodeId node) {
-        InterfaceSnapshot last = loop.snapshot();
-        if (last == null) {
-            return Optional.empty();
-        }
-        Instant now = clock.instant();
-        if (last.isStaleFor(node, now)) {
-            loop.requestFullPass();
-        }
-        return last.endpointOf(node, now);
     }
 
     /** Stops the agent and leaves the tunnels up. */

@@ -279,7 +279,6 @@ final class AgentlessDeviceGateway {
                 device.keys().main(),
                 null,
                 ObservedWireGuardState.MAIN,
-                endpoint != null || keepaliveSeconds > 0,
                 endpoint,
                 null,
                 keepaliveSeconds,

@@ -1,5 +1,6 @@
 package io.wgfabric.agent.internal;
 
+import io.wgfabric.agent.internal.system.ReconcileScheduler;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;

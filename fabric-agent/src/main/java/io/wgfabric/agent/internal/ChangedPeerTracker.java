@@ -1,6 +1,7 @@
 package io.wgfabric.agent.internal;
 
-import io.wgfabric.agent.internal.paths.PathSelector;
+import io.wgfabric.agent.internal.paths.PathCoordinator;
+import io.wgfabric.agent.internal.system.ReconcileScheduler;
 import io.wgfabric.agent.internal.wireguard.InterfaceCounters;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.PublicKey;
@@ -55,7 +56,7 @@ final class ChangedPeerTracker {
      * The peers covered by an incremental reconcile pass.
      *
      * @param evaluated the nodes whose paths are evaluated: those that have changed or are unsettled
-     * @param reconciled the plain peers among them, whose entries are reconciled
+     * @param reconciled the leaf peers among them, whose entries are reconciled
      * @param removed the members that were replaced or removed since the last pass
      * @param affectsHost whether the packet filter or the DNS names may have changed
      * @param idle whether the netmap is unchanged and no path needs attention
@@ -78,7 +79,7 @@ final class ChangedPeerTracker {
      * #markConverged} is called first.
      *
      * @param unsettled the peers whose paths need attention
-     * @param pathsIdle see {@link PathSelector#isIdle}
+     * @param pathsIdle see {@link PathCoordinator#isIdle}
      */
     @Nullable PeerSubset next(Netmap current, Member self, Set<NodeId> unsettled, boolean pathsIdle, long now) {
         Netmap before = converged;
@@ -138,8 +139,8 @@ final class ChangedPeerTracker {
                 && IntStream.range(0, changed.size())
                         .allMatch(i -> changed.get(i).equalsIgnoringKeys(removed.get(i)));
         boolean policyChanged = !Objects.equals(before.rules(), current.rules());
-        // On a plain peer, only the packet filter and the subnet routes depend on the policy.
-        if (!self.isPlainPeer() && (policyChanged || (current.rules() != null && !onlyKeysChanged))) {
+        // On a leaf peer, only the packet filter and the subnet routes depend on the policy.
+        if (!self.isLeafPeer() && (policyChanged || (current.rules() != null && !onlyKeysChanged))) {
             return null;
         }
         if (policyChanged
@@ -156,7 +157,7 @@ final class ChangedPeerTracker {
     }
 
     private static boolean affectsOthers(Member member, Member self) {
-        return member.id().equals(self.id()) || !member.isPlainPeer();
+        return member.id().equals(self.id()) || !member.isLeafPeer();
     }
 
     /** Diffs two member lists that are sorted by ID. Members that a delta did not touch are the same instances. */

@@ -1,7 +1,8 @@
 package io.wgfabric.agent.internal;
 
 import io.wgfabric.agent.internal.firewall.ForwardingConfigurator;
-import io.wgfabric.agent.internal.paths.PathSelector;
+import io.wgfabric.agent.internal.paths.PathCoordinator;
+import io.wgfabric.agent.internal.paths.PeerPath;
 import io.wgfabric.agent.internal.wireguard.DesiredPeer;
 import io.wgfabric.agent.internal.wireguard.DesiredWireGuardState;
 import io.wgfabric.agent.internal.wireguard.InterfaceKeyAndPort;
@@ -16,12 +17,8 @@ import io.wgfabric.protocol.internal.crypto.PrivateKey;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.node.WireGuardKeys;
-import io.wgfabric.protocol.internal.peering.EndpointCandidate;
 import io.wgfabric.protocol.internal.peering.HubSelector;
-import io.wgfabric.protocol.internal.peering.PeerPath;
-import io.wgfabric.protocol.internal.peering.Reachability;
 import io.wgfabric.protocol.internal.peering.RoutePlan;
-import io.wgfabric.protocol.internal.peering.StaticPeer;
 import io.wgfabric.protocol.internal.wire.PresharedKeyRequest.PeerPair;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -38,7 +35,7 @@ final class DesiredTunnelStateFactory {
     /**
      * The host-local inputs to the WireGuard configuration. The netmap does not contain them.
      *
-     * @param hub see {@link PathSelector#hub}
+     * @param hub see {@link PathCoordinator#hub}
      * @param excluded see {@link RouteConfigFactory#loadExcludedRanges}
      * @param psk looks up the PSK that two nodes share, or null if it is unknown
      */
@@ -50,32 +47,23 @@ final class DesiredTunnelStateFactory {
             @Nullable NodeId exit,
             Function<PeerPair, @Nullable PresharedKey> psk) {}
 
-    /** Returns the desired WireGuard state that follows from the netmap alone, with static paths. */
-    static DesiredWireGuardState of(Netmap netmap, Member self, WireGuardKeys keys) {
-        return of(netmap, self, keys, List.of());
-    }
-
-    static DesiredWireGuardState of(Netmap netmap, Member self, WireGuardKeys keys, Collection<Prefix> excluded) {
-        NodeId hub = StaticPeer.hubOf(netmap, self).orElse(null);
-        var context = new LocalContext(StaticPeer.paths(netmap, self), hub, netmap.mtu(), excluded, null, pair -> null);
-        return of(netmap, self, keys, context);
+    /** Returns the desired addresses and routes, which follow from the netmap alone. The result has no peers. */
+    static DesiredWireGuardState withoutPeers(
+            Netmap netmap, Member self, WireGuardKeys keys, Collection<Prefix> excluded) {
+        NodeId hub = HubSelector.select(netmap, self, any -> true).orElse(null);
+        return of(netmap, self, keys, new LocalContext(Map.of(), hub, netmap.mtu(), excluded, null, pair -> null));
     }
 
     static DesiredWireGuardState of(Netmap netmap, Member self, WireGuardKeys keys, LocalContext context) {
 
-        RoutePlan routes =
-                new RoutePlan(netmap, self, context.paths(), context.hub(), context.excluded(), context.exit());
+        RoutePlan routes = new RoutePlan(netmap, self, context.hub(), context.excluded(), context.exit());
         Map<NodeId, Set<Prefix>> allowedIps = routes.allowedIpsByPeer();
         List<DesiredPeer> peers = new ArrayList<>();
         for (Member member : netmap.members()) {
             PeerPath path = context.paths().get(member.id());
-            PeerPath tunnel = path instanceof PeerPath.ViaHub viaHub ? viaHub.attempt() : path;
-            Set<Prefix> allowed = allowedIps.getOrDefault(member.id(), Set.of());
-            Function<InterfaceSlot, @Nullable PresharedKey> psk = slot -> psk(self, member, slot, keys, context.psk());
-            if (tunnel instanceof PeerPath.OnDemand onDemand) {
-                peers.add(onDemandPeer(self, member, onDemand, allowed, psk));
-            } else if (tunnel instanceof PeerPath.Direct direct) {
-                peers.add(staticPeer(self, member, direct, allowed, psk));
+            if (path != null) {
+                Set<Prefix> allowed = allowedIps.getOrDefault(member.id(), Set.of());
+                peers.add(peer(self, member, path, allowed, slot -> psk(self, member, slot, keys, context.psk())));
             }
         }
 
@@ -91,7 +79,7 @@ final class DesiredTunnelStateFactory {
     }
 
     static ForwardingConfigurator.Config forwarding(Netmap netmap, Member self) {
-        boolean relays = HubSelector.canForward(self) || self.isGateway();
+        boolean relays = (netmap.isHubAndSpoke() && HubSelector.canForward(self)) || self.isGateway();
         return new ForwardingConfigurator.Config(
                 relays, netmap.pools(), self.subnetRoutes(), netmap.subnetsOfOthers(self));
     }
@@ -158,10 +146,10 @@ final class DesiredTunnelStateFactory {
         return key(self, keys, slot).publicKey().equals(pair.ownKey()) ? pskLookup.apply(pair) : null;
     }
 
-    private static DesiredPeer onDemandPeer(
+    private static DesiredPeer peer(
             Member self,
             Member member,
-            PeerPath.OnDemand path,
+            PeerPath path,
             Set<Prefix> allowed,
             Function<InterfaceSlot, @Nullable PresharedKey> psk) {
         boolean onSpare = path.migrates() && (self.isOnSpare() || member.isOnSpare());
@@ -171,37 +159,11 @@ final class DesiredTunnelStateFactory {
                 member.keys().main(),
                 path.spare() == null ? null : member.keys().spare(),
                 onSpare ? ObservedWireGuardState.SPARE : ObservedWireGuardState.MAIN,
-                // The two ends may disagree on whether the pair has to move, so either may start the handshake.
-                true,
                 path.main(),
                 path.spare(),
-                // WireGuard starts a handshake when a keepalive is switched on.
-                path.renewsSession() ? Reachability.KEEPALIVE_SECONDS : 0,
+                path.keepaliveSeconds(),
                 psk.apply(InterfaceSlot.MAIN),
                 psk.apply(InterfaceSlot.SPARE),
-                true);
-    }
-
-    private static DesiredPeer staticPeer(
-            Member self,
-            Member member,
-            PeerPath.Direct path,
-            Set<Prefix> allowed,
-            Function<InterfaceSlot, @Nullable PresharedKey> psk) {
-        boolean pairUsesSpare = self.usesSpare() || member.usesSpare() || self.preparesSpare();
-        EndpointCandidate candidate = path.initiator() ? path.candidate() : null;
-        return new DesiredPeer(
-                member.id().text(),
-                allowed,
-                member.keys().main(),
-                pairUsesSpare ? member.keys().spare() : null,
-                self.isOnSpare() || member.isOnSpare() ? ObservedWireGuardState.SPARE : ObservedWireGuardState.MAIN,
-                path.initiator(),
-                candidate == null ? null : candidate.main(),
-                candidate == null ? null : candidate.spare(),
-                path.initiator() ? path.keepaliveSeconds() : 0,
-                psk.apply(InterfaceSlot.MAIN),
-                psk.apply(InterfaceSlot.SPARE),
-                false);
+                !member.endpoints().isFixed());
     }
 }

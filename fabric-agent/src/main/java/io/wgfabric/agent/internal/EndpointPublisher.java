@@ -1,6 +1,5 @@
 package io.wgfabric.agent.internal;
 
-import io.wgfabric.agent.internal.nat.StunClient;
 import io.wgfabric.agent.internal.system.AgentClock;
 import io.wgfabric.agent.internal.underlay.EndpointDiscovery;
 import io.wgfabric.agent.internal.underlay.LocalNetworkMonitor;
@@ -14,7 +13,6 @@ import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
-import io.wgfabric.protocol.internal.relay.StunCodec;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import io.wgfabric.protocol.internal.system.LogMessageThrottle;
 import io.wgfabric.protocol.internal.system.UnderlayAddressFinder;
@@ -24,13 +22,9 @@ import io.wgfabric.protocol.internal.wire.UpdateEndpointsRequest;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.net.DatagramSocket;
-import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -42,14 +36,8 @@ import org.jspecify.annotations.Nullable;
 final class EndpointPublisher {
     private static final Logger LOGGER = System.getLogger(EndpointPublisher.class.getName());
 
-    /** The delay between attempts to discover this node's public IP address and port. */
+    /** The delay after which changed endpoints are read again, to confirm them. */
     static final Duration DISCOVERY_INTERVAL = Duration.ofMillis(500);
-
-    /**
-     * How long after startup a node sends heartbeats more often. It does so only while it waits to learn its public
-     * endpoint.
-     */
-    private static final Duration STARTUP_PERIOD = Duration.ofSeconds(10);
 
     private final IdentityStore store;
     private final ControlPlaneClient client;
@@ -57,7 +45,6 @@ final class EndpointPublisher {
     private final RouteConfigFactory routing;
     private final Supplier<List<Endpoint>> seenByRelays;
     private final AgentClock clock;
-    private final Instant startedAt;
     private final EndpointDiscovery discovery = new EndpointDiscovery();
 
     private IdentityStore.Identity identity;
@@ -66,7 +53,6 @@ final class EndpointPublisher {
     /** This host's addresses. Null if they need to be rediscovered, and always on a manager. */
     private @Nullable List<Address> addresses;
 
-    private boolean observedByManager;
     private Predicate<Address> isOverlay = address -> false;
 
     /** Whether the managers have confirmed that this node does not disable IPv6. It may have no IPv6 address. */
@@ -89,7 +75,6 @@ final class EndpointPublisher {
         this.networks = networks;
         this.routing = routing;
         this.clock = clock;
-        startedAt = clock.instant();
     }
 
     void invalidateAddresses() {
@@ -113,24 +98,11 @@ final class EndpointPublisher {
     }
 
     /**
-     * Records this node's WireGuard endpoint as seen by a manager. {@code endpoint} is null if the manager sees no
-     * packets from this node.
-     */
-    void onObserved(String manager, @Nullable Endpoint endpoint) {
-        if (endpoint != null && !isOverlay.test(endpoint.address())) {
-            observedByManager = true;
-            discovery.observe(manager, endpoint);
-        }
-    }
-
-    /**
      * Sends this node's WireGuard endpoints to the managers if they have changed.
      *
-     * @param stunDue whether to query STUN first, if no manager has observed this node
-     * @param queryManager asks the given manager for this node's endpoint and passes it to {@link #onObserved}
-     * @return whether discovery is unfinished and should continue after {@link #DISCOVERY_INTERVAL}
+     * @return whether a change is unconfirmed, so that this must be called again after {@link #DISCOVERY_INTERVAL}
      */
-    boolean publish(@Nullable Member self, boolean stunDue, Consumer<String> queryManager) throws IOException {
+    boolean publish(@Nullable Member self) throws IOException {
         if (self == null || identity.role() != NodeRole.PEER) {
             return false;
         }
@@ -142,17 +114,14 @@ final class EndpointPublisher {
                 ? UnderlayAddressFinder.discover(identity.advertise(), client.nextHops(), isOverlay)
                 : addresses;
         addresses = localAddresses;
-        discovery.retain(client.managers());
+
         discovery.setRelayObservations(seenByRelays.get());
-        if (stunDue && !observedByManager && seenByRelays.get().isEmpty()) {
-            queryStun(client.managers().get(0));
-        }
-        discovery.nextManagerToQuery(client.managers(), localAddresses).ifPresent(queryManager);
+
         Optional<NodeEndpoints> update =
                 discovery.pollUpdate(localAddresses, ports(), identity.advertise() == null, self.endpoints());
         update.ifPresent(this::send);
-        boolean starting = clock.instant().isBefore(startedAt.plus(STARTUP_PERIOD));
-        return discovery.hasPendingUpdate(self.endpoints()) || (starting && !discovery.hasObservations());
+
+        return discovery.hasPendingUpdate(self.endpoints());
     }
 
     private WireGuardPorts ports() {
@@ -190,7 +159,7 @@ final class EndpointPublisher {
             var request = new UpdateEndpointsRequest(endpoints, null);
             client.call("PUT", "/v1/nodes/" + identity.node() + "/endpoints", request, Void.class);
         } catch (ControlPlaneException e) {
-            // This can happen, for example, while some managers cannot parse the request yet.
+
             boolean warn = e.is(ApiProblemType.NODE_IN_TWO_PLACES)
                     && (cloneWarningBackoff == null || cloneWarningBackoff.isDue(clock.nanoTime()));
             if (warn && cloneWarningBackoff == null) {
@@ -198,23 +167,6 @@ final class EndpointPublisher {
             }
             Level level = warn ? Level.WARNING : Level.DEBUG;
             LOGGER.log(level, "Failed to report the endpoints of this node: {0}", e.getMessage());
-        }
-    }
-
-    /**
-     * Sends a STUN request to a manager to detect a NAT. This works before any tunnel exists. WireGuard's port cannot
-     * be shared, so the result assumes that the NAT preserves port numbers, as most do.
-     */
-    private void queryStun(String manager) {
-        InetSocketAddress server =
-                new InetSocketAddress(manager.substring(0, manager.lastIndexOf(':')), StunCodec.PORT);
-        try (DatagramSocket socket = new DatagramSocket()) {
-            StunClient.query(socket, server, DISCOVERY_INTERVAL)
-                    .filter(observed -> !isOverlay.test(observed.address()))
-                    .ifPresent(observed ->
-                            discovery.observe(manager, new Endpoint(observed.address(), identity.mainPort())));
-        } catch (IOException | IllegalArgumentException e) {
-            LOGGER.log(Level.DEBUG, "STUN request failed: {0}", e.getMessage());
         }
     }
 }

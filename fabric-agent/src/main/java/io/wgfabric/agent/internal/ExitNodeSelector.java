@@ -106,8 +106,8 @@ public final class ExitNodeSelector {
         routing.resolve(netmap.managerApis());
         routing.loadExitNode(self);
         Collection<Prefix> excluded = routing.loadExcludedRanges(netmap, self, networks.attached());
-        DesiredWireGuardState desired = networks.restrictToSupported(
-                DesiredTunnelStateFactory.of(netmap, self, store.keyStore().keys(), excluded));
+        DesiredWireGuardState desired = networks.restrictToSupported(DesiredTunnelStateFactory.withoutPeers(
+                netmap, self, store.keyStore().keys(), excluded));
         Set<Integer> agentPorts = Set.copyOf(new HostSettingsStore(store)
                 .pathReport()
                 .orElse(PathReport.INITIAL)

@@ -2,10 +2,12 @@ package io.wgfabric.agent.internal;
 
 import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.internal.dns.DnsConfigurator;
+import io.wgfabric.agent.internal.firewall.NftablesFirewall;
 import io.wgfabric.agent.internal.underlay.LocalSubnets;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.protocol.internal.node.AgentLauncher;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
+import io.wgfabric.protocol.internal.system.NetworkConfigException;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
@@ -18,6 +20,7 @@ public final class HostAgentLauncher implements AgentLauncher {
     @Override
     public void requireWireGuard(String interfaceName) {
         WireGuardBackendFactory.open(interfaceName, Set.of());
+        requireNftables();
     }
 
     @Override
@@ -25,6 +28,15 @@ public final class HostAgentLauncher implements AgentLauncher {
         LocalSubnets.requireNoOverlap(
                 pools, LocalSubnets.attached(), WireGuardBackendFactory.interfaceNames(interfaceName));
         WireGuardBackendFactory.requireCreatable(interfaceName);
+        requireNftables();
+    }
+
+    private static void requireNftables() {
+        if (!NftablesFirewall.isInstalled()) {
+            throw new NetworkConfigException(
+                    "nft is not installed, and the agent needs it to connect to peers and to filter"
+                            + " packets; install the package nftables");
+        }
     }
 
     @Override

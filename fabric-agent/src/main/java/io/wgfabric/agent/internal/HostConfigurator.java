@@ -146,7 +146,8 @@ final class HostConfigurator implements HostNetwork {
 
     @Override
     public PortSharing portSharing() {
-        return portSharing != null && PortSharingRules.isSupported() ? PortSharing.TRANSLATED : PortSharing.NONE;
+        // Without a network interface, WireGuard runs inside the application.
+        return portSharing == null ? PortSharing.FORWARDED : PortSharing.TRANSLATED;
     }
 
     @Override
@@ -156,7 +157,7 @@ final class HostConfigurator implements HostNetwork {
 
     @Override
     public String sharePorts(Map<Integer, Integer> ports) {
-        return Objects.requireNonNull(portSharing).apply(ports);
+        return portSharing == null ? "" : portSharing.apply(ports);
     }
 
     @Override

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * the agent made to the host. A netmap cannot override them. Each file is updated atomically; there is no other
  * synchronization.
  */
-public final class HostSettingsStore {
+public final class HostSettingsStore implements PathReport.Store {
     private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
 
     private final NodeDataDirectory directory;
@@ -176,6 +176,7 @@ public final class HostSettingsStore {
     }
 
     /** Returns the agent's last report of its paths. An unreadable report counts as missing. */
+    @Override
     public Optional<PathReport> pathReport() {
         try {
             return directory.readIfExists(NodeDataFileName.PATHS, PathReport.class);
@@ -184,7 +185,8 @@ public final class HostSettingsStore {
         }
     }
 
-    void savePathReport(PathReport report) throws IOException {
+    @Override
+    public void savePathReport(PathReport report) throws IOException {
         directory.write(NodeDataFileName.PATHS, report);
     }
 

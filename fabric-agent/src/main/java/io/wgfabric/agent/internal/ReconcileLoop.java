@@ -7,9 +7,11 @@ import io.wgfabric.agent.internal.heartbeat.HealthFile;
 import io.wgfabric.agent.internal.heartbeat.ReconcileStatus;
 import io.wgfabric.agent.internal.host.HostNetwork;
 import io.wgfabric.agent.internal.metrics.PeerStats;
+import io.wgfabric.agent.internal.paths.PathCoordinator;
+import io.wgfabric.agent.internal.paths.PathInput;
 import io.wgfabric.agent.internal.paths.PathReport;
-import io.wgfabric.agent.internal.paths.PathSelector;
 import io.wgfabric.agent.internal.system.AgentClock;
+import io.wgfabric.agent.internal.system.ReconcileScheduler;
 import io.wgfabric.agent.internal.underlay.ImportedServerDetector;
 import io.wgfabric.agent.internal.underlay.InterfaceSnapshot;
 import io.wgfabric.agent.internal.underlay.LocalNetworkMonitor;
@@ -24,14 +26,15 @@ import io.wgfabric.agent.internal.wireguard.WireGuardBackend;
 import io.wgfabric.agent.internal.wireguard.WireGuardChange.PeerChange;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.internal.TunnelPath;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.node.WireGuardKeys;
-import io.wgfabric.protocol.internal.peering.PeerPath;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
 import java.io.IOException;
@@ -83,8 +86,8 @@ final class ReconcileLoop {
 
     private final ChangedPeerTracker scope;
     private final PresharedKeyCache pskCache;
-    private final PathCoordinator coordinator;
-    private final PathSelector paths;
+    private final PathCoordinator paths;
+
     private final ImportedServerDetector importedServer;
     private final RoamingDetector roaming = new RoamingDetector();
     private final Optional<HealthFile> healthFile = HealthFile.fromEnvironment();
@@ -117,7 +120,7 @@ final class ReconcileLoop {
             AgentlessDeviceGateway gateway,
             LocalNetworkMonitor networks,
             RouteConfigFactory routing,
-            PathCoordinator coordinator,
+            PathCoordinator paths,
             ReconcileScheduler scheduler,
             ScheduledExecutorService reportExecutor,
             AgentClock clock) {
@@ -139,8 +142,8 @@ final class ReconcileLoop {
                 .map(packets -> new ChangedPeerTracker.ActivityCounters(
                         packets, settings.settingsVersion() + DnsConfigurator.resolverVersion())));
         importedServer = new ImportedServerDetector(identity.interfaceName());
-        this.coordinator = coordinator;
-        paths = coordinator.selector();
+        this.paths = paths;
+
         pskCache = new PresharedKeyCache(store, client, identity.node(), reportExecutor, this::requestFullPass);
     }
 
@@ -148,7 +151,7 @@ final class ReconcileLoop {
         tunnel.onChange(this::onLinkChange);
         host.onChange(this::onLinkChange);
         gateway.onKeys(this::requestFullPass);
-        coordinator.onFullPassNeeded(this::requestFullPass);
+        paths.onFullPassNeeded(this::requestFullPass);
     }
 
     /** Reconciles all peers as soon as possible. Thread-safe. */
@@ -216,9 +219,9 @@ final class ReconcileLoop {
             gateway.syncKeys(netmap, self);
             netmap = importedServer.restrict(netmap);
             PeerSubset subset = scope.next(
-                    netmap, self, coordinator.takeUnsettled(netmap), paths.isIdle() && reportedIdle, clock.nanoTime());
+                    netmap, self, paths.takeUnsettled(netmap), paths.isIdle() && reportedIdle, clock.nanoTime());
             if (subset != null && subset.idle()) {
-                coordinator.reportRelayChange(clock.instant());
+                paths.reportRelayChange(clock.instant());
                 // Another program may have rewritten the hosts file.
                 host.updateNames(netmap);
                 scope.markConverged(netmap);
@@ -255,7 +258,8 @@ final class ReconcileLoop {
         portsPublished |= self.endpoints().mainPort() == identity.mainPort()
                 && self.endpoints().sparePort() == identity.sparePort();
         return identity.runsInUserspace() && !portsPublished
-                ? self.withPorts(identity.mainPort(), identity.sparePort())
+                ? self.withEndpoints(
+                        new NodeEndpoints(self.endpoints().addresses(), identity.mainPort(), identity.sparePort()))
                 : self;
     }
 
@@ -279,8 +283,8 @@ final class ReconcileLoop {
         rotator.advance(self, actual);
         pskCache.sync(netmap, self);
         Pass pass = new Pass(netmap, self, null, actual, clock.instant());
-        coordinator.prepare(pathInput(pass));
         paths.selectAll(pathInput(pass));
+        reporter.health().setPortSharingError(paths.portSharingError());
         return pass;
     }
 
@@ -292,10 +296,8 @@ final class ReconcileLoop {
                 && peers.stream().noneMatch(peer -> paths.selected().containsKey(peer.id()));
         ObservedWireGuardState actual =
                 allNew && cachedLinks != null ? cachedLinks : tunnel.read(subset.keys(subset.evaluated()));
-        // A hub's allowed IPs include the addresses of the peers behind it.
-        boolean affectsHub = subset.removed().stream()
-                .anyMatch(member -> paths.selected().get(member.id()) instanceof PeerPath.ViaHub);
-        if (!actual.main().exists() || actual.spare().exists() || affectsHub) {
+
+        if (!actual.main().exists() || actual.spare().exists()) {
             return observeAll(netmap, self);
         }
         pskCache.sync(netmap, self);
@@ -303,16 +305,14 @@ final class ReconcileLoop {
                 .map(Member::id)
                 .filter(id -> netmap.member(id).isEmpty())
                 .collect(Collectors.toSet());
-        if (!departed.isEmpty()) {
-            paths.retain(id -> !departed.contains(id));
-        }
+
         Pass pass = new Pass(netmap, self, subset, actual, clock.instant());
-        return paths.select(pathInput(pass), peers) ? observeAll(netmap, self) : pass;
+        return paths.select(pathInput(pass), peers, departed) ? observeAll(netmap, self) : pass;
     }
 
-    private PathSelector.Input pathInput(Pass pass) {
+    private PathInput pathInput(Pass pass) {
         WireGuardKeys keys = rotator.keys();
-        return new PathSelector.Input(
+        return new PathInput(
                 pass.netmap(),
                 pass.self(),
                 slot -> DesiredTunnelStateFactory.key(pass.self(), keys, slot),
@@ -324,11 +324,11 @@ final class ReconcileLoop {
     private void handleRoaming(InterfaceSnapshot observed) {
         if (roaming.update(networks.addresses(), observed.managerAddresses(), observed.takenAt())) {
             tunnel.apply(RoamingDetector.resetEndpoints(observed.actual()));
-            coordinator.onAddressChange();
+            paths.onAddressChange();
             reporter.onAddressChange();
         }
         if (isAnnouncing(observed.takenAt())) {
-            coordinator.announce();
+            paths.announce();
         }
     }
 
@@ -440,7 +440,7 @@ final class ReconcileLoop {
     }
 
     private void deleteInterfaces() throws IOException {
-        coordinator.suspend();
+        paths.suspend();
         tunnel.tearDown();
         gateway.tearDown();
     }
@@ -451,7 +451,7 @@ final class ReconcileLoop {
                 pass.self(),
                 desired,
                 networks.physicalNetworks(),
-                coordinator.agentPorts(),
+                paths.agentPorts(),
                 client.managers());
     }
 
@@ -475,10 +475,15 @@ final class ReconcileLoop {
         Netmap netmap = pass.netmap();
         boolean full = pass.isFull();
         ReconcileStatus before = reporter.status();
-        PathReport connections = coordinator.report(pass.now());
-        PeerStats stats =
-                full ? PeerStats.of(netmap, paths.selected(), connections, pass.actual(), pass.now()) : before.stats();
-        reportedIdle = full ? paths.isIdle() : reportedIdle;
+        PathReport connections = paths.report(pass.now());
+        PeerStats stats = full
+                ? PeerStats.of(netmap, pass.self(), paths.hub(), connections, pass.actual(), pass.now())
+                : before.stats();
+        if (full) {
+            // The session with a plain WireGuard node has no connection that would report its end.
+            reportedIdle =
+                    paths.isIdle() && stats.reports().stream().noneMatch(report -> report.path() == TunnelPath.DIRECT);
+        }
         Instant observedAt = full ? pass.now() : before.observedAt();
         ReconcileStatus after = before.after(netmap.stateVersion(), plan, stats, observedAt);
         reporter.report(after, netmap.members().stream().anyMatch(Member::isMoving));
@@ -518,7 +523,7 @@ final class ReconcileLoop {
      */
     void tearDown() {
         try {
-            coordinator.suspend();
+            paths.suspend();
             tunnel.tearDown();
             Set<Integer> ports = gateway.tearDown();
             host.clear();
@@ -544,8 +549,8 @@ final class ReconcileLoop {
         } catch (NetworkConfigException e) {
             LOGGER.log(Level.WARNING, "Idle tunnels stay down until the agent runs again: {0}", e.getMessage());
         }
-        coordinator.suspend();
-        var unused = coordinator.report(clock.instant());
+        paths.suspend();
+        var unused = paths.report(clock.instant());
     }
 
     /** Releases this loop's monitors and sockets at shutdown. The tunnels stay up. */
@@ -553,6 +558,6 @@ final class ReconcileLoop {
         tunnel.release();
         gateway.release();
         host.release();
-        coordinator.close();
+        paths.close();
     }
 }

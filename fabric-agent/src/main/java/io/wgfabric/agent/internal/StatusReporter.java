@@ -5,6 +5,7 @@ import io.wgfabric.agent.internal.heartbeat.DataPlaneHealth;
 import io.wgfabric.agent.internal.heartbeat.IdleHeartbeatSuppressor;
 import io.wgfabric.agent.internal.heartbeat.ReconcileStatus;
 import io.wgfabric.agent.internal.metrics.PeerStatusSampler;
+import io.wgfabric.agent.internal.paths.PathCoordinator;
 import io.wgfabric.agent.internal.routing.SubnetReachabilityChecker;
 import io.wgfabric.api.ApiProblemType;
 import io.wgfabric.api.common.NodeId;
@@ -60,11 +61,13 @@ final class StatusReporter {
      */
     private static final int NETWORK_REFRESH_PERIOD = 3;
 
-    /** The number of heartbeats between diagnostic runs. Each run queries STUN and checks for traffic leaks. */
-    private static final int DIAGNOSTICS_PERIOD = 12;
+    /** The number of heartbeats between checks for traffic leaks. */
+    private static final int LEAK_CHECK_PERIOD = 12;
 
     /** The most peers that a node without a relay pings to learn whether it is isolated. */
     private static final int MAX_ISOLATION_PINGS = 8;
+
+    private static final String HEARTBEAT_PATH = "/v1/heartbeat";
 
     private static final String UPGRADE_REQUIRED =
             "its agent is too old to enforce the cluster's configuration, and denies inbound connections; upgrade it";
@@ -131,7 +134,7 @@ final class StatusReporter {
     }
 
     void start() {
-        paths.onRelayChange(() -> executor.execute(this::publishEndpoints));
+        paths.onRelayChange(() -> executor.execute(this::onRelayChange));
         long period = Timing.HEARTBEAT_INTERVAL.toMillis();
         Report periodic = () -> runHeartbeat(true);
         ScheduledFuture<?> unused =
@@ -244,16 +247,16 @@ final class StatusReporter {
             return;
         }
         boolean subnetsDue = suppressor.isPeriodStart(NETWORK_REFRESH_PERIOD);
-        endpoints.refreshUnderlay(netmap, subnetsDue, suppressor.isPeriodStart(DIAGNOSTICS_PERIOD));
+        endpoints.refreshUnderlay(netmap, subnetsDue, suppressor.isPeriodStart(LEAK_CHECK_PERIOD));
         if (receiver.isQuarantined()) {
             // Managers reject heartbeats from a quarantined node. The netmap stream reports its release.
             return;
         }
         rotator.rotateIfKeysMissing(receiver.self());
-        boolean stunDue = suppressor.isPeriodEnd(DIAGNOSTICS_PERIOD);
+
         send();
         endpoints.publishIpv6State(receiver.netmap(), receiver.self());
-        publishEndpoints(stunDue);
+        publishEndpoints();
         if (gateway.isMissingKeys()) {
             String path = "/v1/nodes/" + node + "/gateway-keys";
             gateway.setKeys(client.call("GET", path, null, GatewayKeys.class, RESPONSE_TIMEOUT));
@@ -288,24 +291,20 @@ final class StatusReporter {
     }
 
     /** Publishes the endpoint that the relays see, without waiting for the next heartbeat. */
-    private void publishEndpoints() {
+    private void onRelayChange() {
         try {
             if (lastContact != null && !paths.reflexiveEndpoints().isEmpty()) {
-                publishEndpoints(false);
+                publishEndpoints();
             }
         } catch (RuntimeException | IOException e) {
             LOGGER.log(Level.DEBUG, "Failed to report the endpoints of this node: {0}", e.getMessage());
         }
     }
 
-    private void publishEndpoints(boolean stunDue) throws IOException {
-        if (endpoints.publish(receiver.self(), stunDue, this::queryObservedEndpoint)) {
+    private void publishEndpoints() throws IOException {
+        if (endpoints.publish(receiver.self())) {
             scheduleHeartbeat(EndpointPublisher.DISCOVERY_INTERVAL);
         }
-    }
-
-    private String heartbeatPath() {
-        return "/v1/heartbeat?onDemand=" + paths.isOnDemand();
     }
 
     private void send() {
@@ -317,17 +316,17 @@ final class StatusReporter {
         ControlPlaneClient target = stream != 0 && idleStatus != null ? client.preferringStreamManager() : client;
         if (suppressor.tryCopy()) {
             client.sendToSecondary(
-                    suppressor.count() / SECONDARY_ROTATION_PERIOD, heartbeatPath(), heartbeat, RESPONSE_TIMEOUT);
+                    suppressor.count() / SECONDARY_ROTATION_PERIOD, HEARTBEAT_PATH, heartbeat, RESPONSE_TIMEOUT);
         }
         suppressor.recordSent();
-        String path = idleStatus == null ? heartbeatPath() : heartbeatPath() + "&idle=true";
+        String path = idleStatus == null ? HEARTBEAT_PATH : HEARTBEAT_PATH + "?idle=true";
         String body = target.call("POST", path, heartbeat, String.class, RESPONSE_TIMEOUT);
         lastContact = clock.instant();
         if (warnedUnreachable) {
             LOGGER.log(Level.INFO, "Connection to the managers is restored");
         }
         warnedUnreachable = false;
-        HeartbeatResponse response = handleResponse(client.managers().get(0), body);
+        HeartbeatResponse response = handleResponse(body);
         if (Boolean.TRUE.equals(response.idle()) && idleStatus != null) {
             suppressor.enterIdle(stream, idleStatus, status.stats().reports().isEmpty());
         }
@@ -337,13 +336,10 @@ final class StatusReporter {
         }
     }
 
-    /** Returns whether this node may skip heartbeats. A static node behind a NAT learns its endpoint from them. */
+    /** Returns whether this node may skip heartbeats. */
     private boolean canIdle() {
         Netmap.Member self = receiver.self();
-        return self != null
-                && (self.endpoints().reflexive() == null || paths.isOnDemand())
-                && duty == null
-                && !gateway.isMissingKeys();
+        return self != null && duty == null && !gateway.isMissingKeys();
     }
 
     /** Builds a heartbeat without the traffic counters and tunnel reports. Used to detect status changes. */
@@ -387,7 +383,6 @@ final class StatusReporter {
                         : filter.exitSubnets().stream()
                                 .limit(Heartbeat.MAX_EXIT_SUBNETS)
                                 .toList(),
-                null,
                 verified != null && verified.netmap().requiresUpgrade() ? UPGRADE_REQUIRED : health.failure(),
                 filter.declinedRoutes().isEmpty() ? null : filter.declinedRoutes());
     }
@@ -403,26 +398,11 @@ final class StatusReporter {
         }
     }
 
-    private void queryObservedEndpoint(String manager) {
-        try {
-            Heartbeat heartbeat = buildHeartbeat();
-            String body = client.callOnce(manager, "POST", heartbeatPath(), heartbeat, String.class, RESPONSE_TIMEOUT);
-            var unused = handleResponse(manager, body);
-        } catch (ControlPlaneException e) {
-            String message = "Failed to discover the public address of this node through manager {0}: {1}";
-            LOGGER.log(Level.DEBUG, message, manager, e.getMessage());
-        }
-    }
-
-    private HeartbeatResponse handleResponse(String manager, String body) {
+    private HeartbeatResponse handleResponse(String body) {
         HeartbeatResponse response =
                 JsonRecordCodec.readTolerant(body.getBytes(StandardCharsets.UTF_8), HeartbeatResponse.class);
         duty = response.monitoring();
         gateway.setDialTargets(duty == null ? List.of() : duty.devicesToContact());
-        endpoints.onObserved(manager, response.seen());
-        if (paths.isOnDemand()) {
-            paths.setStaticPeers(response.staticPeers());
-        }
         return response;
     }
 }

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.internal.ChangedPeerTracker.ActivityCounters;
 import io.wgfabric.agent.internal.ChangedPeerTracker.PeerSubset;
+import io.wgfabric.agent.internal.system.ReconcileScheduler;
 import io.wgfabric.agent.internal.wireguard.InterfaceCounters;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;

@@ -7,13 +7,13 @@ import static io.wgfabric.agent.internal.TestFixtures.prefixes;
 import static io.wgfabric.agent.internal.TestFixtures.testPsk;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.internal.DesiredTunnelStateFactory.LocalContext;
 import io.wgfabric.agent.internal.firewall.ForwardingConfigurator.Config;
+import io.wgfabric.agent.internal.paths.PeerPath;
 import io.wgfabric.agent.internal.wireguard.DesiredPeer;
 import io.wgfabric.agent.internal.wireguard.DesiredWireGuardState;
 import io.wgfabric.api.common.NodeId;
@@ -34,9 +34,7 @@ import io.wgfabric.protocol.internal.crypto.PrivateKey;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.node.WireGuardKeys;
-import io.wgfabric.protocol.internal.peering.PeerPath;
-import io.wgfabric.protocol.internal.peering.Reachability;
-import io.wgfabric.protocol.internal.peering.StaticPeer;
+import io.wgfabric.protocol.internal.peering.HubSelector;
 import io.wgfabric.protocol.internal.wire.PresharedKeyRequest.PeerPair;
 import java.security.SecureRandom;
 import java.time.Instant;
@@ -47,11 +45,9 @@ import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 class DesiredTunnelStateFactoryTest {
-    private static final PeerPath.Direct DIRECT = new PeerPath.Direct(null, true, 25);
+    private static final PeerPath DIRECT = new PeerPath(Endpoint.parse("192.0.2.2:51820"), null, false, 0);
 
     private final WireGuardKeys ownKeys = WireGuardKeys.generate();
     private final NodePublicKeys otherKeys = WireGuardKeys.generate().publicKeys();
@@ -105,56 +101,19 @@ class DesiredTunnelStateFactoryTest {
     }
 
     private static DesiredWireGuardState desired(WireGuardKeys keys, Member self, Member other) {
-        return DesiredTunnelStateFactory.of(netmap(self, other), self, keys);
+        return desired(netmap(self, other), self, keys, null);
+    }
+
+    private static DesiredWireGuardState desired(
+            Netmap netmap, Member self, WireGuardKeys keys, @Nullable NodeId exit) {
+        NodeId hub = HubSelector.select(netmap, self, any -> true).orElse(null);
+        var context =
+                new LocalContext(TestFixtures.activePaths(netmap, self), hub, 1400, List.of(), exit, pair -> null);
+        return DesiredTunnelStateFactory.of(netmap, self, keys, context);
     }
 
     private DesiredPeer peer(@Nullable Phase ownPhase, @Nullable Phase peerPhase) {
         return desired(ownKeys, self(ownPhase), other(peerPhase)).peers().get(0);
-    }
-
-    @ParameterizedTest
-    @EnumSource
-    void staticPeersHaveTheAllowedIpsOfAStartingAgent(Topology topology) {
-        List<Member> members = List.of(
-                self(null),
-                hub(),
-                node(
-                        3,
-                        "router",
-                        NodeRole.PEER,
-                        WireGuardKeys.generate().publicKeys(),
-                        prefixes("192.168.7.0/24", "0.0.0.0/0")),
-                member(4, WireGuardKeys.generate().publicKeys(), List.of(), null),
-                member(5, WireGuardKeys.generate().publicKeys(), List.of(), null));
-        Netmap mesh = netmap();
-        Netmap netmap = new Netmap(
-                mesh.cluster(), 1, mesh.revision(), mesh.mtu(), mesh.pools(), members, 1, null, topology, null);
-        for (Member self : members) {
-            assertEquals(
-                    DesiredTunnelStateFactory.of(netmap, self, ownKeys).peers().stream()
-                            .map(peer -> Set.copyOf(peer.allowedIps()))
-                            .toList(),
-                    StaticPeer.allOf(netmap, self).stream()
-                            .map(peer -> Set.copyOf(peer.allowedIps()))
-                            .toList());
-        }
-    }
-
-    @Test
-    void eitherEndOfOnDemandPairMayStartHandshake() {
-        Member self = member(2, ownKeys.publicKeys(), underlay(2), Phase.MOVE_BACK);
-        Member newer = member(1, otherKeys, underlay(1), null);
-        Member older = member(3, WireGuardKeys.generate().publicKeys(), underlay(3), null);
-        PeerPath path = new PeerPath.OnDemand(Endpoint.parse("127.81.0.1:61000"), null, true, false);
-        var context = new DesiredTunnelStateFactory.LocalContext(
-                Map.of(newer.id(), path, older.id(), path), null, 1420, List.of(), null, pair -> null);
-        Netmap netmap = netmapOf(5, prefixes("10.0.0.0/24"), List.of(newer, self, older));
-
-        List<DesiredPeer> peers =
-                DesiredTunnelStateFactory.of(netmap, self, ownKeys, context).peers();
-
-        assertEquals(
-                List.of(true, true), peers.stream().map(DesiredPeer::initiator).toList());
     }
 
     @Test
@@ -167,42 +126,11 @@ class DesiredTunnelStateFactoryTest {
     }
 
     @Test
-    void usesOneInterfaceAndNewerNodeInitiatesOutsideRotation() {
-        Member first = self(null);
-        Member second = other(null);
-        DesiredWireGuardState network = desired(ownKeys, first, second);
+    void usesOneInterfaceOutsideRotation() {
+        DesiredWireGuardState network = desired(ownKeys, self(null), other(null));
         assertNull(network.spare());
         assertEquals(0, network.peers().get(0).slot());
-        assertEquals("192.0.2.2:51820", String.valueOf(network.peers().get(0).mainEndpoint()));
-        DesiredPeer reversePeer =
-                desired(WireGuardKeys.generate(), second, first).peers().get(0);
-        assertNull(reversePeer.mainEndpoint());
-        assertEquals(0, reversePeer.keepaliveSeconds());
-    }
-
-    @Test
-    void unreachableNodeInitiatesHandshake() {
-        Member behindNat = member(2, otherKeys, List.of(), null);
-        Member reachable = self(null);
-        assertEquals(false, Reachability.initiates(reachable, behindNat));
-        assertEquals(true, Reachability.initiates(behindNat, reachable));
-    }
-
-    @ParameterizedTest
-    @EnumSource(
-            value = Phase.class,
-            names = {"MOVE_OUT", "REKEY_MAIN", "MOVE_BACK"})
-    void onlyNonRotatingEndInitiatesDuringRotation(Phase phase) {
-        for (Phase ownPhase : new Phase[] {null, phase}) {
-            for (Phase peerPhase : new Phase[] {null, phase}) {
-                Member first = self(ownPhase);
-                Member second = other(peerPhase);
-                assertNotEquals(Reachability.initiates(first, second), Reachability.initiates(second, first));
-                if (ownPhase != null && peerPhase == null) {
-                    assertEquals(true, Reachability.initiates(second, first));
-                }
-            }
-        }
+        assertEquals(1400, network.mtu());
     }
 
     @Test
@@ -212,13 +140,6 @@ class DesiredTunnelStateFactoryTest {
         assertEquals(1, peer(Phase.MOVE_BACK, Phase.MOVE_OUT).slot());
         assertEquals(0, peer(Phase.MOVE_BACK, null).slot());
         assertEquals(0, peer(Phase.WAITING, Phase.WAITING).slot());
-    }
-
-    @Test
-    void keepsSpareInterfaceUntilRotationEnds() {
-        assertEquals(otherKeys.spare(), peer(null, Phase.MOVE_BACK).spareKey());
-        assertNull(peer(null, Phase.REKEY_SPARE).spareKey());
-        assertNull(peer(null, null).spareKey());
     }
 
     @Test
@@ -269,20 +190,13 @@ class DesiredTunnelStateFactoryTest {
     }
 
     @Test
-    void assignsAllowedIpsOfRelayedPeerToRelay() {
-        Member self = self(null);
-        Member relay = other(null);
-        Member behindNat = member(3, WireGuardKeys.generate().publicKeys(), underlay(3), null);
-        Netmap netmap = netmap(self, relay, behindNat);
-        PeerPath relayed = new PeerPath.ViaHub(relay.id(), new PeerPath.Direct(null, false, 0));
-        LocalContext context = context(Map.of(relay.id(), DIRECT, behindNat.id(), relayed), List.of(), null);
-        DesiredWireGuardState network = DesiredTunnelStateFactory.of(netmap, self, ownKeys, context);
-
-        assertEquals(
-                List.of("10.0.0.2/32", "10.0.0.3/32", "fd00::2/128", "fd00::3/128"),
-                allowedIps(network.peers().get(0)));
-        assertEquals(Set.of(), network.peers().get(1).allowedIps());
-        assertEquals(1400, network.mtu());
+    void hubInMeshGetsNoAddressOfUnreachableNode() {
+        Member self = member(1, ownKeys.publicKeys(), List.of(), null);
+        Member behindNat = member(3, WireGuardKeys.generate().publicKeys(), List.of(), null);
+        List<DesiredPeer> peers =
+                desired(netmap(self, hub(), behindNat), self, ownKeys, null).peers();
+        assertEquals(List.of("10.0.0.2/32"), allowedIps(peers.get(0)));
+        assertEquals(List.of("10.0.0.3/32", "fd00::3/128"), allowedIps(peers.get(1)));
     }
 
     @Test
@@ -311,7 +225,12 @@ class DesiredTunnelStateFactoryTest {
         Member self = member(1, ownKeys.publicKeys().withGeneration(1), underlay(1), Phase.REKEY_SPARE);
         Member other = member(2, otherKeys.withGeneration(1), underlay(2), null);
         LocalContext context = new LocalContext(
-                Map.of(other.id(), DIRECT), null, 1400, List.of(), null, pair -> testPsk(pair.generation()));
+                TestFixtures.activePaths(netmap(self, other), self),
+                null,
+                1400,
+                List.of(),
+                null,
+                pair -> testPsk(pair.generation()));
         DesiredWireGuardState network = DesiredTunnelStateFactory.of(netmap(self, other), self, keys, context);
         DesiredPeer peer = network.peers().get(0);
         assertEquals(testPsk(1), peer.mainPsk());
@@ -326,7 +245,7 @@ class DesiredTunnelStateFactoryTest {
         Member other = member(3, WireGuardKeys.generate().publicKeys(), underlay(3), null);
         Netmap.SpokeConfig spoke = new Netmap.SpokeConfig(self.id(), prefixes("192.168.7.0/24"));
         Netmap netmap = netmapOf(prefixes("10.0.0.0/24", "fd00::/64"), List.of(self, hub, other), Topology.HUB, spoke);
-        DesiredWireGuardState network = DesiredTunnelStateFactory.of(netmap, self, ownKeys);
+        DesiredWireGuardState network = desired(netmap, self, ownKeys, null);
         assertEquals(1, network.peers().size());
         assertEquals(
                 List.of("10.0.0.0/24", "10.0.0.2/32", "192.168.7.0/24", "fd00::/64"),
@@ -378,9 +297,9 @@ class DesiredTunnelStateFactoryTest {
         assertTrue(hasDefaultRoute(withExit.peers().get(1)));
         assertTrue(withExit.pools().contains(defaultRoute));
 
-        paths = Map.of(first.id(), DIRECT, second.id(), new PeerPath.ViaHub(first.id(), DIRECT));
-        DesiredWireGuardState relayed =
-                DesiredTunnelStateFactory.of(netmap, self, ownKeys, context(paths, List.of(), second.id()));
+        Member hub = node(4, "hub", NodeRole.MGMT, otherKeys, null);
+        DesiredWireGuardState relayed = desired(
+                netmapOf(netmap.pools(), List.of(self, second, hub), Topology.HUB, null), self, ownKeys, second.id());
         assertTrue(relayed.peers().stream().noneMatch(DesiredTunnelStateFactoryTest::hasDefaultRoute));
         assertFalse(relayed.pools().contains(defaultRoute));
         assertTrue(relayed.peers().get(0).allowedIps().contains(Prefix.parse("192.168.3.0/24")));
@@ -391,7 +310,11 @@ class DesiredTunnelStateFactoryTest {
         Member peer = self(null);
         Member hub = hub();
         Member router = exitNode(3);
-        Netmap netmap = netmap(peer, hub, router);
+        assertFalse(
+                DesiredTunnelStateFactory.forwarding(netmap(peer, hub, router), hub)
+                        .relays(),
+                "in a mesh");
+        Netmap netmap = netmapOf(prefixes("10.0.0.0/24"), List.of(peer, hub, router), Topology.HUB, null);
 
         assertEquals(
                 new Config(true, netmap.pools(), List.of(), List.of(Prefix.parse("192.168.3.0/24"))),

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.agent.internal.paths.PeerPath;
 import io.wgfabric.agent.internal.wireguard.DesiredWireGuardState;
 import io.wgfabric.agent.internal.wireguard.FakeWireGuardBackend;
 import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
@@ -29,8 +30,6 @@ import io.wgfabric.protocol.internal.crypto.PrivateKey;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.node.WireGuardKeys;
-import io.wgfabric.protocol.internal.peering.PeerPath;
-import io.wgfabric.protocol.internal.peering.StaticPeer;
 import io.wgfabric.protocol.internal.wire.PresharedKeyRequest.PeerPair;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -218,7 +217,7 @@ class KeyRotationCrashTest {
                 PublicKey key = actual.slot(slot).publicKey();
                 assertTrue(key == null || node.stored.allPublic().contains(key), context);
             }
-            Map<NodeId, PeerPath> paths = StaticPeer.paths(node.netmap, node.self());
+            Map<NodeId, PeerPath> paths = TestFixtures.activePaths(node.netmap, node.self());
             var local = new DesiredTunnelStateFactory.LocalContext(paths, null, 1420, List.of(), null, node.psks::get);
             DesiredWireGuardState desired = DesiredTunnelStateFactory.of(node.netmap, node.self(), node.stored, local);
             ReconcilePlan plan = Reconciler.reconcile(desired, actual, NOW);

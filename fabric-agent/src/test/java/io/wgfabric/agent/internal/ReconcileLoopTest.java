@@ -12,6 +12,7 @@ import io.wgfabric.agent.internal.firewall.PacketFilterStatus;
 import io.wgfabric.agent.internal.host.HostNetwork;
 import io.wgfabric.agent.internal.host.PortSharing;
 import io.wgfabric.agent.internal.system.AgentClock;
+import io.wgfabric.agent.internal.system.ReconcileScheduler;
 import io.wgfabric.agent.internal.wireguard.FakeWireGuardBackend;
 import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.internal.wireguard.RouteConfig;
@@ -66,6 +67,7 @@ class ReconcileLoopTest {
     private final List<String> effects = new ArrayList<>();
     private Duration elapsed = Duration.ZERO;
     private boolean tunnelFails;
+    private String portSharingError = "";
     private PacketFilterStatus filterStatus = PacketFilterStatus.ACTIVE;
     private LocalNodeStore store;
     private Agent agent;
@@ -136,6 +138,19 @@ class ReconcileLoopTest {
     }
 
     @Test
+    void reportsMissingPortSharingAndStillAppliesNetmap() throws InterruptedException {
+        portSharingError = "nft is not installed";
+        assertEquals(FIRST_PASS, runPass());
+        assertEquals(
+                "the agent cannot receive connectivity checks: nft is not installed",
+                agent.loop().trafficProblem());
+
+        portSharingError = "";
+        runPass();
+        assertNull(agent.loop().trafficProblem());
+    }
+
+    @Test
     void idlePassOnlyChecksHostsFile() throws InterruptedException {
         converge();
         ObservedWireGuardState before = wireGuard.read();
@@ -157,7 +172,7 @@ class ReconcileLoopTest {
     /** Runs the reconcile loop until the tunnel is up. Does not wait for the next periodic pass. */
     private void converge() throws InterruptedException {
         runPass();
-        wireGuard.handshake(ObservedWireGuardState.MAIN, members.get(1).keys().main(), START);
+
         agent.loop().reconcile();
     }
 
@@ -240,7 +255,7 @@ class ReconcileLoopTest {
 
         @Override
         public PortSharing portSharing() {
-            return PortSharing.NONE;
+            return PortSharing.FORWARDED;
         }
 
         @Override
@@ -250,7 +265,7 @@ class ReconcileLoopTest {
 
         @Override
         public String sharePorts(Map<Integer, Integer> ports) {
-            throw new AssertionError("this host cannot share ports");
+            return portSharingError;
         }
 
         @Override

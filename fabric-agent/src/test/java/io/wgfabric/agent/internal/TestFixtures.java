@@ -3,6 +3,8 @@ package io.wgfabric.agent.internal;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.agent.internal.paths.PeerPath;
+import io.wgfabric.agent.internal.wireguard.DesiredPeer;
 import io.wgfabric.agent.internal.wireguard.ObservedInterfaceState;
 import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
 import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
@@ -14,6 +16,7 @@ import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.internal.state.KeyRotation;
 import io.wgfabric.api.internal.state.Topology;
 import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.NodeEndpoints;
@@ -25,6 +28,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.function.Executable;
@@ -86,5 +90,41 @@ public final class TestFixtures {
     public static void assertFailsWith(Class<? extends Throwable> type, String messagePart, Executable action) {
         String message = String.valueOf(assertThrows(type, action).getMessage());
         assertTrue(message.contains(messagePart), message);
+    }
+
+    /** Returns a peer without PSKs. No agent arbitrates handshakes here, so only the initiator gets endpoints. */
+    public static DesiredPeer desiredPeer(
+            String nodeId,
+            Set<Prefix> allowedIps,
+            PublicKey mainKey,
+            @Nullable PublicKey spareKey,
+            int slot,
+            boolean initiator,
+            @Nullable Endpoint mainEndpoint,
+            @Nullable Endpoint spareEndpoint,
+            int keepaliveSeconds) {
+        return new DesiredPeer(
+                nodeId,
+                allowedIps,
+                mainKey,
+                spareKey,
+                slot,
+                initiator ? mainEndpoint : null,
+                initiator ? spareEndpoint : null,
+                initiator ? keepaliveSeconds : 0,
+                PresharedKey.NONE,
+                PresharedKey.NONE,
+                false);
+    }
+
+    /** Returns the paths of a node whose pairs all have traffic, for which the keepalive stands in. */
+    public static Map<NodeId, PeerPath> activePaths(Netmap netmap, Member self) {
+        Endpoint proxy = Endpoint.parse("127.81.0.1:61000");
+        return netmap.members().stream()
+                .filter(peer -> netmap.hasTunnel(self, peer))
+                .collect(Collectors.toMap(Member::id, peer -> {
+                    boolean usesSpare = self.preparesSpare() || self.usesSpare() || peer.usesSpare();
+                    return new PeerPath(proxy, usesSpare ? proxy : null, true, 25);
+                }));
     }
 }

@@ -241,6 +241,8 @@ public enum MessageCode {
     // Keys
     ROTATION_OF_DEVICE("cannot rotate the key of %s: it is an agentless device with a fixed configuration file; to"
             + " replace the key, remove the device and add it again"),
+    ROTATION_OF_PLAIN_NODE("cannot rotate the key of %s: it runs plain WireGuard without an agent; to replace the key,"
+            + " remove the node and join it again"),
     ROTATION_OF_PENDING_NODE("node %s is pending approval; approve it first"),
     ROTATION_OF_QUARANTINED_NODE("node %s is quarantined; release it first"),
     ROTATION_IN_PROGRESS("node %s is already rotating its keys"),

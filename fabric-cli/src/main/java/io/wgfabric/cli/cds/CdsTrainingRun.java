@@ -140,7 +140,6 @@ public final class CdsTrainingRun {
                 replicationPort,
                 ServerSettings.DEFAULT_WIREGUARD_PORT,
                 ServerSettings.DEFAULT_WIREGUARD_PORT + 1,
-                0,
                 ServerSettings.DEFAULT_INTERFACE,
                 false);
     }

@@ -4,6 +4,7 @@ import io.wgfabric.agent.internal.HostSettingsStore;
 import io.wgfabric.agent.internal.LocalNodeStatus;
 import io.wgfabric.agent.internal.NodeClientFactory;
 import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
+import io.wgfabric.agent.internal.firewall.NftablesFirewall;
 import io.wgfabric.agent.internal.underlay.ImportedServerDetector;
 import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.cli.doctor.ManagerHealthChecks.ManagerReport;
@@ -125,6 +126,7 @@ final class Doctor {
         if (installation.hasTunnel() && !userspace) {
             var capabilities = WireGuardBackendFactory.detectCapabilities(ServerSettings.DEFAULT_INTERFACE);
             findings.addAll(HostPrerequisiteChecks.checkPrograms(capabilities));
+            findings.add(HostPrerequisiteChecks.checkNftables(NftablesFirewall.isInstalled()));
             if (!capabilities.hasKernelSupport()
                     && capabilities.hasIp()
                     && capabilities.hasUserspace()

@@ -77,6 +77,12 @@ final class HostPrerequisiteChecks {
         return findings;
     }
 
+    static DiagnosticResult checkNftables(boolean isInstalled) {
+        return isInstalled
+                ? ok("nft", "the nft command is installed")
+                : failed("nft", "the nft command is not installed", "install the package nftables");
+    }
+
     private static List<DiagnosticResult> checkWireGuard(WireGuardBackendFactory.HostCapabilities capabilities) {
         if (capabilities.hasKernelSupport()) {
             return List.of(ok("wireguard", "kernel WireGuard is available"));

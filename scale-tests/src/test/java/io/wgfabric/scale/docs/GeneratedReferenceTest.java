@@ -96,7 +96,7 @@ final class GeneratedReferenceTest {
                 ServerSocket raft = new ServerSocket(0, 1, loopback)) {
             int port = api.getLocalPort();
             settings = new ServerSettings(
-                    "m1", host, port, host, port, raft.getLocalPort(), 51_820, 51_821, 0, "wgf0", false);
+                    "m1", host, port, host, port, raft.getLocalPort(), 51_820, 51_821, "wgf0", false);
         }
         ManagerDependencies dependencies = new ManagerDependencies(
                 RestServer.FRONTEND,

@@ -9,9 +9,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.TestFileUtils;
 import io.wgfabric.simulation.netns.NamespaceTestHost;
+import io.wgfabric.simulation.netns.NatRouter;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
@@ -75,6 +77,29 @@ final class CompromisedRoleTest extends NamespaceTestBase {
         Path copy = node.host().disk().resolve("stolen");
         node.host().sh("cp -a $1 $2; rm -f $2/operator.json", node.host().dataDirectory(), copy);
         return copy;
+    }
+
+    /** A restarted manager has no heartbeat of an offline node. That must not change where its address is accepted. */
+    @Order(0)
+    @Test
+    void offlineNodeKeepsItsAddressWhenAllManagersRestart() {
+        FabricNode laptop = cluster.addPeer(addHostBehindNat("laptop", NatRouter.Mapping.INDEPENDENT));
+        awaitNatDetected(laptop);
+        Address address = laptop.v4();
+        laptop.kill();
+        laptop.host().sh("ip link delete wgf0");
+        hub.kill();
+        hub.restart();
+        await(
+                "the laptop to be offline",
+                () -> cluster.restClient()
+                        .get("/v1/nodes/laptop")
+                        .path("status")
+                        .asString()
+                        .equals("offline"));
+
+        assertTrue(delivers(hub.host(), hub.v4()));
+        assertFalse(Await.poll(TIMEOUT, () -> delivers(hub.host(), address) || delivers(attacker.host(), address)));
     }
 
     @Order(1)

@@ -186,9 +186,18 @@ final class OverlayIsolationTest extends MultiSiteTestBase {
     @Order(8)
     @Test
     void nodeWithoutNftKeepsItsTunnelDownUnderAPolicy() {
-        NamespaceTestHost host = withoutNft(addHost("bare"));
+        NamespaceTestHost host = addHost("bare");
         FabricNode bare = cluster.addPeer(host);
         peer.host().awaitPing(bare.v4());
+        bare.kill();
+        withoutNft(host);
+        bare.relaunch();
+        await(
+                "the node to report the missing program",
+                () -> cluster.restClient()
+                        .get("/v1/nodes/bare")
+                        .toString()
+                        .contains("cannot receive connectivity checks: nft is not installed"));
 
         setPolicy("{from: ['tag:peer'], to: ['tag:router']}");
         assertFalse(peer.host().isConnectionRefused(bare.v4(), 22), "the node must not accept forbidden traffic");
@@ -203,7 +212,26 @@ final class OverlayIsolationTest extends MultiSiteTestBase {
         }
 
         removePolicy();
+        bare.kill();
+        host.setWrapper(List.of());
+        bare.restart();
         peer.host().awaitPing(bare.v4());
+    }
+
+    @Order(8)
+    @Test
+    void hostWithoutNftCannotJoin() {
+        NamespaceTestHost host = withoutNft(addHost("no-nft"));
+        var result = host.runProgram(List.of(
+                "peer",
+                "join",
+                "--name",
+                "no-nft",
+                "--token",
+                cluster.peerToken().text()));
+        assertFalse(result.ok());
+        assertTrue(result.reason().contains("install the package nftables"), result.reason());
+        assertFalse(cluster.restClient().get("/v1/nodes").toString().contains("no-nft"));
     }
 
     @Order(9)

@@ -34,10 +34,6 @@ public final class PortSharingRules {
         table = TABLE_PREFIX + interfaceName;
     }
 
-    public static boolean isSupported() {
-        return NftablesFirewall.isInstalled();
-    }
-
     /**
      * Installs the rules, or restores them if another program has removed them.
      *

@@ -12,8 +12,9 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether this node can pass traffic. It cannot if WireGuard keeps failing, or if it reaches no relay and no
- * peer. Unreachable peers alone never count, because the fault may be theirs. Thread-safe.
+ * Decides whether this node can pass traffic. It cannot if WireGuard keeps failing, if the agent cannot share its
+ * ports, or if it reaches no relay and no peer. Unreachable peers alone never count, because the fault may be theirs.
+ * Thread-safe.
  */
 public final class DataPlaneHealth {
     /** How long a fault must last before it is reported. */
@@ -30,6 +31,7 @@ public final class DataPlaneHealth {
 
     private @Nullable Instant backendFailingSince;
     private @Nullable String backendFailure;
+    private @Nullable String portSharingFailure;
 
     /** When the peers may be pinged next; null while a relay is reachable. */
     private @Nullable Instant nextTest;
@@ -55,9 +57,18 @@ public final class DataPlaneHealth {
         if (backendFailingSince == null) {
             backendFailingSince = now;
         } else if (!now.isBefore(backendFailingSince.plus(GRACE_PERIOD))) {
-            String line = message.replaceAll("\\p{Cc}+", " ").strip();
-            backendFailure = line.substring(0, Math.min(line.length(), Heartbeat.MAX_REASON_LENGTH));
+            backendFailure = toReason(message);
         }
+    }
+
+    /** @param error why the agent cannot use WireGuard's ports; empty if it can */
+    public synchronized void setPortSharingError(String error) {
+        portSharingFailure = error.isEmpty() ? null : toReason(error);
+    }
+
+    private static String toReason(String message) {
+        String line = message.replaceAll("\\p{Cc}+", " ").strip();
+        return line.substring(0, Math.min(line.length(), Heartbeat.MAX_REASON_LENGTH));
     }
 
     /** Restarts the grace period. Relays are expected to be unreachable while the managers are. */
@@ -99,6 +110,7 @@ public final class DataPlaneHealth {
 
     /** Returns why this node cannot pass traffic, or null if it can. */
     public synchronized @Nullable String failure() {
-        return backendFailure == null && isIsolated ? ISOLATED : backendFailure;
+        String local = backendFailure == null ? portSharingFailure : backendFailure;
+        return local == null && isIsolated ? ISOLATED : local;
     }
 }

@@ -73,11 +73,6 @@ public final class IdleHeartbeatSuppressor {
         return count % period <= skipped;
     }
 
-    /** Returns whether this heartbeat is the last in a cycle of the given length. Skipped heartbeats count. */
-    public boolean isPeriodEnd(int period) {
-        return (count + 1) % period <= skipped;
-    }
-
     /** Returns whether a second manager should get this heartbeat too, and if so, assumes that it does. */
     public boolean tryCopy() {
         if (count + 1 - lastCopy < (isIdle() && lastCopy > 0 ? IDLE_PERIOD : COPY_PERIOD)) {

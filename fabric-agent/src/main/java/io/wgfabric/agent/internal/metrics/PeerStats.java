@@ -8,7 +8,6 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.TunnelStatus;
 import io.wgfabric.api.node.TrafficStats;
 import io.wgfabric.protocol.internal.netmap.Netmap;
-import io.wgfabric.protocol.internal.peering.PeerPath;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -36,32 +35,37 @@ public record PeerStats(int livePeers, @Nullable TrafficStats traffic, List<Tunn
         reports = List.copyOf(reports);
     }
 
+    /** @param hub the hub that forwards this node's traffic; null unless it is a spoke with a hub */
     public static PeerStats of(
             Netmap netmap,
-            Map<NodeId, PeerPath> paths,
+            Netmap.Member self,
+            @Nullable NodeId hub,
             PathReport connections,
             ObservedWireGuardState actual,
             Instant now) {
         Map<NodeId, PathReport.Connection> active = new HashMap<>();
         connections.connections().forEach(connection -> active.put(connection.peer(), connection));
         List<TunnelStatus> reports = new ArrayList<>();
-        for (Netmap.Member member : netmap.members()) {
-            PeerPath path = paths.get(member.id());
+        List<Netmap.Member> peers = netmap.agents().stream()
+                .filter(member -> !member.id().equals(self.id()) && (hub != null || netmap.hasTunnel(self, member)))
+                .toList();
+        for (Netmap.Member member : peers) {
             PathReport.Connection connection = active.get(member.id());
-            if (path instanceof PeerPath.ViaHub viaHub && !viaHub.hub().equals(member.id())) {
-                PathReport.Connection toHub = active.get(viaHub.hub());
+            if (hub != null && !netmap.hasTunnel(self, member)) {
+                PathReport.Connection toHub = active.get(hub);
                 reports.add(
                         toHub != null && toHub.phase() == PathPhase.UNREACHABLE
                                 ? TunnelStatus.unreachable(member.id())
-                                : TunnelStatus.viaHub(member.id(), viaHub.hub()));
-            } else if (path instanceof PeerPath.Direct) {
-                reports.add(TunnelStatus.direct(member.id(), sessionAge(member, actual, now)));
-            } else if (path != null && connection != null) {
+                                : TunnelStatus.viaHub(member.id(), hub));
+            } else if (member.endpoints().isFixed()) {
+                Optional.ofNullable(sessionAge(member, actual, now))
+                        .ifPresent(age -> reports.add(TunnelStatus.direct(member.id(), age)));
+            } else if (connection != null) {
                 report(connection, connections, sessionAge(member, actual, now)).ifPresent(reports::add);
             }
         }
         PeerStats totals = of(actual, now);
-        return new PeerStats(totals.livePeers, totals.traffic, reports, paths.size() - reports.size());
+        return new PeerStats(totals.livePeers, totals.traffic, reports, peers.size() - reports.size());
     }
 
     /** Returns the report on an on-demand connection, or empty while it is being set up. */

@@ -5,6 +5,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.TunnelStatus;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.PublicKey;
+import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -13,19 +14,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * The agent's paths, as stored in its data directory for {@code fabric peer status} and for its next start.
  *
- * @param agentPorts the agent's UDP ports; empty unless it is running and connects on demand
- * @param staticPeers the peers that cannot; null for all of them, until the managers support it
- * @param connections the on-demand connections that are not idle
+ * @param agentPorts the agent's UDP ports; empty unless it is running
+ * @param connections the connections that are not idle
  * @param sessions the WireGuard sessions that peers may still use
  */
 public record PathReport(
-        List<Integer> agentPorts,
-        @Nullable List<NodeId> staticPeers,
-        List<RelayStatus> relays,
-        List<Connection> connections,
-        List<Session> sessions) {
+        List<Integer> agentPorts, List<RelayStatus> relays, List<Connection> connections, List<Session> sessions) {
+
     /** The report of a node that has just joined. */
-    public static final PathReport INITIAL = new PathReport(List.of(), List.of(), List.of(), List.of(), List.of());
+    public static final PathReport INITIAL = new PathReport(List.of(), List.of(), List.of(), List.of());
 
     /**
      * @param relay the manager that relays the packets; null unless the phase is {@code RELAYED}
@@ -37,18 +34,25 @@ public record PathReport(
             @Nullable NodeId relay,
             @Nullable Endpoint endpoint) {}
 
+    /** Keeps the report across restarts. */
+    public interface Store {
+        Optional<PathReport> pathReport();
+
+        void savePathReport(PathReport report) throws IOException;
+    }
+
     /** A session on the main interface, between this node's key and a peer's. */
     public record Session(PublicKey own, PublicKey peer, Instant handshake) {}
 
     public PathReport {
-        staticPeers = staticPeers == null ? null : List.copyOf(staticPeers);
+
         agentPorts = List.copyOf(agentPorts);
         relays = List.copyOf(relays);
         connections = List.copyOf(connections);
         sessions = List.copyOf(sessions);
     }
 
-    /** Returns the connection to a peer, or empty if it is idle or not on demand. */
+    /** Returns the connection to a peer, or empty if it is idle or the peer is a plain WireGuard node. */
     public Optional<Connection> connection(NodeId peer) {
         return connections.stream()
                 .filter(connection -> connection.peer().equals(peer))

@@ -85,7 +85,7 @@ final class PeerConnection {
     private final Map<Bytes, PendingCheck> pendingChecks = new LinkedHashMap<>();
     private final List<byte[]> held = new ArrayList<>();
 
-    private Config config;
+    private volatile Config config;
     private PathState state = PathState.IDLE;
 
     /** The key of the checks; derived on first use, because most peers are never contacted. */
@@ -102,7 +102,6 @@ final class PeerConnection {
 
     private boolean peerOverloaded;
     private int relayTurn;
-    private long lastCheckReceivedAt = PathState.NEVER;
     private int heldSentUnverified;
     private @Nullable Bytes initiationSentUnverified;
     private @Nullable ObservedPeerState counters;
@@ -121,12 +120,9 @@ final class PeerConnection {
         return state;
     }
 
+    /** Returns the configuration. Thread-safe. */
     Config config() {
         return config;
-    }
-
-    long lastCheckReceivedAt() {
-        return lastCheckReceivedAt;
     }
 
     void configure(Config newConfig) {
@@ -229,7 +225,7 @@ final class PeerConnection {
         responder.accept(check.response(environment.isOverloaded()).encode(self, peer, key));
         sender = path;
         learned = path instanceof NetworkPath.Direct direct ? direct.endpoint() : learned;
-        lastCheckReceivedAt = now;
+
         Bytes initiation = check.initiation();
         if (initiation != null && handshakes.accept(initiation, now)) {
             environment.sendToWireGuard(Unpooled.wrappedBuffer(initiation.toArray()));

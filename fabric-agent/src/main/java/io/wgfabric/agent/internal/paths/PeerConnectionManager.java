@@ -29,7 +29,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
@@ -43,7 +42,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Each connection has a loopback socket, its <em>proxy</em>, which is WireGuard's endpoint for the peer unless the
  * path is direct. The first packet of an idle tunnel thus arrives here, and so does all relayed traffic.
  *
- * <p>Thread-safe. Methods with a result wait for the event loop.
+ * <p>A path change flows in one direction: the event loop publishes a {@link ConnectionSnapshot} and notifies the
+ * {@link Listener}, and the reconcile thread sets WireGuard's endpoint from that snapshot.
+ *
+ * <p>Thread-safe, except that {@link #update} and {@link #retain} are confined to the reconcile thread.
  */
 public final class PeerConnectionManager implements AutoCloseable {
     private static final Logger LOGGER = System.getLogger(PeerConnectionManager.class.getName());
@@ -86,12 +88,6 @@ public final class PeerConnectionManager implements AutoCloseable {
             @Nullable ObservedPeerState entry,
             boolean isLive) {}
 
-    /**
-     * @param millisSinceCheck the time since the peer's agent last sent a check
-     * @param millisInPhase the time since the phase and path were entered
-     */
-    record Snapshot(PathState state, Endpoint proxy, long millisSinceCheck, long millisInPhase) {}
-
     private final NodeId self;
     private final Listener listener;
     private final PortSharing sharing;
@@ -112,8 +108,23 @@ public final class PeerConnectionManager implements AutoCloseable {
     /** The time from which having no relay is a failure, rather than a part of starting. */
     private long relaysDueAt = UdpEventLoop.nowMillis() + RelayKeepalive.REFRESH_INTERVAL_MILLIS;
 
-    /** The connections of one WireGuard interface, keyed by {@link RelayFrame#bits}. */
-    private record Slot(InterfaceSlot id, InetSocketAddress wireGuard, SharedPort port, Map<Long, Peer> peers) {}
+    /**
+     * The connections of one WireGuard interface.
+     *
+     * @param peers the event loop's index, keyed by {@link RelayFrame#bits}
+     * @param handles the reconcile thread's index. The event loop adds to it only while that thread waits
+     */
+    private record Slot(
+            InterfaceSlot id,
+            InetSocketAddress wireGuard,
+            SharedPort port,
+            Map<Long, Peer> peers,
+            Map<NodeId, Peer> handles) {
+        boolean isConfigured(Update update) {
+            Peer peer = handles.get(update.peer());
+            return peer != null && peer.connection.config().equals(update.config());
+        }
+    }
 
     private PeerConnectionManager(
             NodeId self,
@@ -134,7 +145,9 @@ public final class PeerConnectionManager implements AutoCloseable {
             UdpSocket socket = sharing == PortSharing.FORWARDED
                     ? UdpSocket.through(loop, wireGuard, receiver)
                     : SharedPort.bind(loop, null, 0, reservedPorts, receiver);
-            slots.put(id, new Slot(id, wireGuard, new SharedPort(loop, socket, receiver), new HashMap<>()));
+            slots.put(
+                    id,
+                    new Slot(id, wireGuard, new SharedPort(loop, socket, receiver), new HashMap<>(), new HashMap<>()));
         }
         relays = new RelayClient(self, loop, slot(InterfaceSlot.MAIN).port().wildcard(), client, new RelayListener());
         announcements = loop.newTimer(this::announceWithoutRelays);
@@ -206,35 +219,47 @@ public final class PeerConnectionManager implements AutoCloseable {
     }
 
     /**
-     * Creates or updates connections. One with new keys ignores checks until {@link #commit}, because WireGuard would
-     * drop the initiations in them.
+     * Creates or updates connections, and returns their latest snapshots.
+     *
+     * <p>This waits for the event loop only if a connection is new or its configuration has changed, because it must have
+     * its proxy and keys before WireGuard sends to it. Otherwise, the snapshots may not reflect the observations yet, and
+     * the listener reports their effect.
      */
-    Map<NodeId, Snapshot> update(InterfaceSlot id, List<Update> updates) throws IOException {
-        return updates.isEmpty()
-                ? Map.of()
-                : loop.call(() -> {
-                    Map<NodeId, Snapshot> snapshots = new HashMap<>();
-                    for (Update update : updates) {
-                        snapshots.put(update.peer(), update(slot(id), update).snapshot());
-                    }
-                    return snapshots;
-                });
+    Map<NodeId, ConnectionSnapshot> update(InterfaceSlot id, List<Update> updates) throws IOException {
+        Slot slot = slot(id);
+        if (!updates.stream().allMatch(slot::isConfigured)) {
+            var unused = loop.call(() -> {
+                for (Update update : updates) {
+                    applyUpdate(slot, update);
+                }
+                return slot;
+            });
+        } else if (!updates.isEmpty()) {
+            loop.execute(() -> updates.forEach(
+                    update -> Objects.requireNonNull(slot.peers().get(RelayFrame.bits(update.peer())))
+                            .observe(update.entry(), update.isLive())));
+        }
+        return updates.stream()
+                .collect(Collectors.toMap(
+                        Update::peer,
+                        update -> Objects.requireNonNull(slot.handles().get(update.peer())).snapshot));
     }
 
-    private Peer update(Slot slot, Update update) throws IOException {
+    /** A connection with new keys ignores checks until {@link #commit}, because WireGuard would drop their initiations. */
+    private void applyUpdate(Slot slot, Update update) throws IOException {
         long bits = RelayFrame.bits(update.peer());
         Peer peer = slot.peers().get(bits);
         if (peer == null) {
             peer = new Peer(slot, update.peer(), bits, update.config());
             slot.peers().put(bits, peer);
+            slot.handles().put(update.peer(), peer);
         }
         if (!peer.isCommitted || !peer.connection.config().hasSameKeys(update.config())) {
             peer.isCommitted = false;
             uncommitted.add(peer);
         }
-        peer.connection.observe(update.entry(), update.isLive());
+        peer.observe(update.entry(), update.isLive());
         peer.connection.configure(update.config());
-        return peer;
     }
 
     /** Confirms that WireGuard has the keys of all connections. */
@@ -245,20 +270,15 @@ public final class PeerConnectionManager implements AutoCloseable {
         });
     }
 
-    /** Closes the connections to all peers that do not match. The predicate is called on the event loop. */
+    /** Closes the connections to all peers that do not match. */
     void retain(InterfaceSlot id, Predicate<NodeId> keep) {
-        loop.execute(() -> {
-            for (Peer peer : List.copyOf(slot(id).peers().values())) {
-                if (!keep.test(peer.node)) {
-                    peer.close();
-                }
+        Map<NodeId, Peer> handles = slot(id).handles();
+        for (Peer peer : List.copyOf(handles.values())) {
+            if (!keep.test(peer.node)) {
+                handles.remove(peer.node);
+                loop.execute(peer::close);
             }
-        });
-    }
-
-    void wake(NodeId node) {
-        loop.execute(() -> Optional.ofNullable(slot(InterfaceSlot.MAIN).peers().get(RelayFrame.bits(node)))
-                .ifPresent(peer -> peer.connection.wake()));
+        }
     }
 
     /** Returns the endpoint at which each peer that is not relayed should be reachable without this agent. */
@@ -360,10 +380,12 @@ public final class PeerConnectionManager implements AutoCloseable {
         private final Slot slot;
         private final NodeId node;
         private final long bits;
-        private final Endpoint proxyEndpoint;
+
         private final UdpSocket proxy;
         private final UdpEventLoop.Timer timer;
         private final PeerConnection connection;
+        private volatile ConnectionSnapshot snapshot;
+        private @Nullable Endpoint observed;
         private boolean isCommitted;
 
         // The peer's last direct message came from this endpoint to this socket, so packets to it leave from there.
@@ -377,13 +399,24 @@ public final class PeerConnectionManager implements AutoCloseable {
             connection = new PeerConnection(self, node, config, this, holdBudget);
             timer = loop.newTimer(connection::onTimer);
             proxy = bindProxy(this::onProxyDatagram);
-            proxyEndpoint = Endpoint.of(proxy.localAddress());
+            snapshot = new ConnectionSnapshot(connection.state(), Endpoint.of(proxy.localAddress()), null);
         }
 
-        Snapshot snapshot() {
-            long now = nowMillis();
+        private void publish() {
+            snapshot = new ConnectionSnapshot(connection.state(), snapshot.proxy(), observed);
+        }
+
+        /** Takes note of WireGuard's entry, and has its endpoint corrected if it has roamed off the selected path. */
+        void observe(@Nullable ObservedPeerState entry, boolean isLive) {
+            Endpoint previous = observed;
+            Endpoint current = entry != null && isLive ? entry.remoteEndpoint() : null;
+            observed = current;
+            connection.observe(entry, isLive);
+            publish();
             PathState state = connection.state();
-            return new Snapshot(state, proxyEndpoint, now - connection.lastCheckReceivedAt(), now - state.since());
+            if (current != null && !current.equals(previous) && !new NetworkPath.Direct(current).equals(state.path())) {
+                listener.onConnectionChange(node, state.isConnected());
+            }
         }
 
         /** No other local program can send from WireGuard's port. */
@@ -461,6 +494,7 @@ public final class PeerConnectionManager implements AutoCloseable {
 
         @Override
         public void onTransition(PathState before, PathState after, PathEvent event) {
+            publish();
             activeCount += (after.phase() == PathPhase.IDLE ? 0 : 1) - (before.phase() == PathPhase.IDLE ? 0 : 1);
             boolean moved = before.phase() != after.phase() || !Objects.equals(before.path(), after.path());
             if (moved) {
@@ -480,11 +514,12 @@ public final class PeerConnectionManager implements AutoCloseable {
             // A check on an idle connection suggests traffic that bypasses the agent.
             boolean mayHaveTraffic = after.phase() == PathPhase.IDLE && event instanceof PathEvent.CheckReceived;
             boolean becameSuspect = after.isSuspect() && !before.isSuspect();
-            if (!(event instanceof PathEvent.CountersRead) && (moved || mayHaveTraffic || becameSuspect)) {
-                listener.onConnectionChange(
-                        node,
-                        before.path() instanceof NetworkPath.Direct
-                                && !before.path().equals(after.path()));
+            if (moved || mayHaveTraffic || becameSuspect) {
+                // After a read of the counters, the connection only follows WireGuard or goes idle.
+                boolean urgent = !(event instanceof PathEvent.CountersRead)
+                        && before.path() instanceof NetworkPath.Direct
+                        && !before.path().equals(after.path());
+                listener.onConnectionChange(node, urgent);
             }
         }
 

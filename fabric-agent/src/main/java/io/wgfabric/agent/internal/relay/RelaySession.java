@@ -37,7 +37,7 @@ final class RelaySession {
     private static final long MIN_VERIFY_INTERVAL_MILLIS = 2_000;
 
     private static final byte[] KEEPALIVE = StunMessage.builder(StunMessage.INDICATION, StunMessage.newTransaction())
-            .build(false);
+            .build();
 
     interface Listener {
         /** Returns the relay key, or null if it is not known yet. The session is refreshed when it arrives. */

@@ -5,65 +5,21 @@ import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.protocol.internal.system.WireGuardPorts;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Discovers the WireGuard endpoints that this node advertises. These are its local addresses and the reflexive (NAT)
- * endpoint that managers observe. Performs no I/O; not thread-safe.
+ * endpoint that the relays observe. Performs no I/O; not thread-safe.
  */
 public final class EndpointDiscovery {
-    /** The number of managers to ask for this node's public endpoint. Two reveal the NAT type (RFC 5780). */
-    private static final int MAX_OBSERVATIONS = 2;
 
-    private final Map<String, Endpoint> observations = new TreeMap<>();
     private List<Endpoint> relayObservations = List.of();
     private @Nullable NodeEndpoints candidate;
-    private int cursor;
 
-    /** Records this node's endpoint as seen by a manager. A null endpoint is ignored. */
-    public void observe(String manager, @Nullable Endpoint endpoint) {
-        if (endpoint == null || endpoint.equals(observations.get(manager))) {
-            return;
-        }
-        if (observations.containsKey(manager) || observations.size() == MAX_OBSERVATIONS) {
-            // The endpoint has changed, so the other managers' observations are stale.
-            observations.clear();
-        }
-        observations.put(manager, endpoint);
-    }
-
-    /** Sets this node's endpoint as each relay sees it. These are always current, so they replace all others. */
+    /** Sets this node's endpoint as each relay sees it. Two of them reveal the NAT type (RFC 5780). */
     public void setRelayObservations(List<Endpoint> endpoints) {
         relayObservations = List.copyOf(endpoints);
-        if (!endpoints.isEmpty()) {
-            observations.clear();
-        }
-    }
-
-    /** Forgets the endpoints reported by any manager that is not in the given list. */
-    public void retain(List<String> managers) {
-        observations.keySet().retainAll(managers);
-    }
-
-    public boolean hasObservations() {
-        return !observations.isEmpty() || !relayObservations.isEmpty();
-    }
-
-    /** Returns the next manager to ask for this node's public endpoint. Empty if no more answers are needed. */
-    public Optional<String> nextManagerToQuery(List<String> managers, List<Address> localAddresses) {
-        boolean behindNat =
-                observations.values().stream().anyMatch(observed -> !localAddresses.contains(observed.address()));
-        List<String> others = managers.stream()
-                .filter(manager -> !observations.containsKey(manager))
-                .toList();
-        if (!behindNat || observations.size() == MAX_OBSERVATIONS || others.isEmpty()) {
-            return Optional.empty();
-        }
-        return Optional.of(others.get(cursor++ % others.size()));
     }
 
     /**
@@ -92,10 +48,10 @@ public final class EndpointDiscovery {
 
     private NodeEndpoints.@Nullable ReflexiveCandidate reflexive(
             List<Address> localAddresses, NodeEndpoints.@Nullable ReflexiveCandidate published) {
-        if (!hasObservations()) {
+        if (relayObservations.isEmpty()) {
             return published;
         }
-        List<Endpoint> external = Stream.concat(relayObservations.stream(), observations.values().stream())
+        List<Endpoint> external = relayObservations.stream()
                 .filter(observed -> !localAddresses.contains(observed.address()))
                 .toList();
         if (external.isEmpty()) {

@@ -13,18 +13,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * The desired WireGuard configuration for one remote node.
  *
- * <p>In a static pair, exactly one node is the initiator, and only it configures endpoints and a keepalive. The responder
- * learns the endpoint from the handshake, so it cannot initiate one. Simultaneous initiations overwrite each other and
- * stall traffic for 5 s or more. In an on-demand pair, the agents arbitrate handshakes and set all endpoints, and
- * both are initiators.
+ * <p>A peer without an endpoint has to start the handshake, from which WireGuard learns its endpoint.
  *
  * @param allowedIps its overlay addresses, a /32 and a /128, the same on both interfaces
  * @param slot the index of the interface that should carry the node's traffic: 0 for main, 1 for spare
- * @param keepaliveSeconds 1 to 65535, or 0 to keep the pair silent until the initiator sends
+ * @param keepaliveSeconds 1 to 65535, or 0 to keep the pair silent without traffic
  * @param mainPsk the pair's PSK on the main interface, or {@link PresharedKey#NONE}; null if not yet known, in which
  *     case the peer is not configured there, except that an existing entry with a PSK is kept
  * @param sparePsk the pair's PSK on the spare interface, with the same conventions
- * @param onDemand whether the endpoints replace even those that WireGuard has learned
+ * @param onDemand whether the agent selects the endpoints, which then replace even those that WireGuard has learned.
+ *     False for devices and plain WireGuard nodes
  */
 public record DesiredPeer(
         String nodeId,
@@ -32,7 +30,7 @@ public record DesiredPeer(
         PublicKey mainKey,
         @Nullable PublicKey spareKey,
         int slot,
-        boolean initiator,
+
         @Nullable Endpoint mainEndpoint,
         @Nullable Endpoint spareEndpoint,
         int keepaliveSeconds,
@@ -56,32 +54,6 @@ public record DesiredPeer(
         }
     }
 
-    /** Creates a static peer without PSKs. */
-    public DesiredPeer(
-            String nodeId,
-            Set<Prefix> allowedIps,
-            PublicKey mainKey,
-            @Nullable PublicKey spareKey,
-            int slot,
-            boolean initiator,
-            @Nullable Endpoint mainEndpoint,
-            @Nullable Endpoint spareEndpoint,
-            int keepaliveSeconds) {
-        this(
-                nodeId,
-                allowedIps,
-                mainKey,
-                spareKey,
-                slot,
-                initiator,
-                mainEndpoint,
-                spareEndpoint,
-                keepaliveSeconds,
-                PresharedKey.NONE,
-                PresharedKey.NONE,
-                false);
-    }
-
     DesiredPeer withoutIpv6() {
         return new DesiredPeer(
                 nodeId,
@@ -89,7 +61,6 @@ public record DesiredPeer(
                 mainKey,
                 spareKey,
                 slot,
-                initiator,
                 mainEndpoint,
                 spareEndpoint,
                 keepaliveSeconds,

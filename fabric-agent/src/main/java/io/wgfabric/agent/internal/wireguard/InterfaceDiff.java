@@ -109,12 +109,11 @@ final class InterfaceDiff {
 
     private PeerConfig peerConfig(
             DesiredPeer peer, PublicKey peerKey, PresharedKey psk, PeerMigrationPlanner assignment) {
-        if (!peer.initiator()) {
-            return new PeerConfig(peerKey, allowedIps(peer), peer.onDemand() ? peer.endpoint(slot) : null, 0, psk);
-        }
+
         int keepalive = 0;
         if (peer.slot() == slot) {
-            boolean migrating = assignment.uses(peer, 1 - slot);
+            // The two ends may disagree on whether the pair has to move, so either may start the handshake.
+            boolean migrating = peer.endpoint(slot) != null && assignment.uses(peer, 1 - slot);
             keepalive =
                     peer.keepaliveSeconds() == 0 && migrating ? HANDSHAKE_KEEPALIVE_SECONDS : peer.keepaliveSeconds();
         } else if (assignment.uses(peer, slot)) {
@@ -198,7 +197,7 @@ final class InterfaceDiff {
         if (!config.presharedKey().equals(peer.presharedKey())) {
             changes.add(new WireGuardChange.SetPresharedKey(slot, config.key(), config.presharedKey()));
         }
-        // A static peer keeps the endpoint of a live session, because only WireGuard tracks it as it roams.
+        // A peer without an agent keeps the endpoint of a live session, because only WireGuard tracks it as it roams.
         boolean hasProxy = peer.endpoint() != null && peer.remoteEndpoint() == null;
         boolean keepsEndpoint = !onDemandPeers.contains(config.key()) && peer.isLive(now) && !hasProxy;
         Endpoint endpoint = config.endpoint();

@@ -338,16 +338,17 @@ public final class WireGuardTestbed implements AutoCloseable {
             Set<Prefix> allowed = new TreeSet<>(other.subnets);
             allowed.add(other.v4.toPrefix());
             allowed.add(other.v6.toPrefix());
+            // No agent arbitrates handshakes here, so only one end of a pair may start them.
+            boolean initiates = id.compareTo(other.id) < 0;
             return new DesiredPeer(
                     other.id,
                     allowed,
                     other.main.privateKey().publicKey(),
                     remoteSpare == null ? null : remoteSpare.privateKey().publicKey(),
                     pairSlots.getOrDefault(pairKey(this, other), ObservedWireGuardState.MAIN),
-                    id.compareTo(other.id) < 0,
-                    new Endpoint(other.underlay, other.main.listenPort()),
-                    remoteSpare == null ? null : new Endpoint(other.underlay, remoteSpare.listenPort()),
-                    25,
+                    initiates ? new Endpoint(other.underlay, other.main.listenPort()) : null,
+                    remoteSpare == null || !initiates ? null : new Endpoint(other.underlay, remoteSpare.listenPort()),
+                    initiates ? 25 : 0,
                     psk,
                     psk,
                     false);

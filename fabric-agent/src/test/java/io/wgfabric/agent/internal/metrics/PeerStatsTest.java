@@ -17,13 +17,14 @@ import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
 import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.TunnelStatus;
+import io.wgfabric.api.internal.state.Topology;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.node.TrafficStats;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
-import io.wgfabric.protocol.internal.peering.PeerPath;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -89,40 +90,45 @@ class PeerStatsTest {
     }
 
     @Test
-    void reportsPathAndHandshakeAgePerPeer() {
-        List<Member> members = List.of(member(1), member(2), member(3), member(4), member(5));
+    void reportsPlainNodesByTheirSessions() {
+        NodeEndpoints fixed = NodeEndpoints.fixedAt(addresses("192.0.2.1"), 51820);
+        List<Member> members = List.of(
+                member(1).withEndpoints(fixed),
+                member(2).withEndpoints(fixed),
+                member(4).withEndpoints(fixed),
+                member(5));
         Netmap netmap = netmapOf(1, prefixes("10.0.0.0/16"), members);
         // The main interface has entries for members 1 and 2. The spare interface has a session with member 2.
         ObservedWireGuardState actual = new ObservedWireGuardState(
                 slot(peer(NOW.minusSeconds(70), 1, 1), peer(null, 1, 1)), slot(peer(NOW.minusSeconds(9), 1, 1)));
-        PeerPath direct = new PeerPath.Direct(null, false, 0);
-        Map<NodeId, PeerPath> paths = Map.of(
-                NodeId.of(1), direct,
-                NodeId.of(2), direct,
-                NodeId.of(3), new PeerPath.ViaHub(NodeId.of(1), null),
-                NodeId.of(4), direct);
+
+        PeerStats stats = PeerStats.of(netmap, member(5), null, PathReport.INITIAL, actual, NOW);
 
         assertEquals(
-                List.of(
-                        TunnelStatus.direct(NodeId.of(1), 70L),
-                        TunnelStatus.direct(NodeId.of(2), 9L),
-                        TunnelStatus.viaHub(NodeId.of(3), NodeId.of(1)),
-                        TunnelStatus.direct(NodeId.of(4), null)),
-                PeerStats.of(netmap, paths, PathReport.INITIAL, actual, NOW).reports(),
-                "must report every peer but not the local node");
+                List.of(TunnelStatus.direct(NodeId.of(1), 70L), TunnelStatus.direct(NodeId.of(2), 9L)),
+                stats.reports());
+        assertEquals(1, stats.idlePeers());
+    }
+
+    @Test
+    void spokeReportsOtherSpokesAsBehindItsHub() {
+        Netmap netmap = netmapOf(prefixes("10.0.0.0/16"), List.of(member(3), member(5)), Topology.HUB, null);
+        var actual = new ObservedWireGuardState(slot(), slot());
+        assertEquals(
+                List.of(TunnelStatus.viaHub(NodeId.of(3), NodeId.of(1))),
+                PeerStats.of(netmap, member(5), NodeId.of(1), PathReport.INITIAL, actual, NOW)
+                        .reports());
     }
 
     @Test
     void reportsOnDemandPairsByPhaseDespiteRecentHandshakes() {
         List<Member> members = List.of(member(1), member(2), member(3), member(4), member(5));
         Endpoint proxy = Endpoint.parse("127.81.0.1:4000");
-        Map<NodeId, PeerPath> paths = new HashMap<>();
-        members.forEach(member -> paths.put(member.id(), new PeerPath.OnDemand(proxy, null, false, false)));
+
         ObservedPeerState live = peer(NOW.minusSeconds(9), 1, 1);
         var actual = new ObservedWireGuardState(slot(live, live, live, live, live), ObservedInterfaceState.absent());
         NodeId relay = NodeId.of(3);
         var report = new PathReport(
-                List.of(),
                 List.of(),
                 List.of(new RelayStatus(relay, RelayStatus.Transport.TLS, null)),
                 List.of(
@@ -132,7 +138,8 @@ class PeerStatsTest {
                         new PathReport.Connection(NodeId.of(5), PathPhase.CONNECTING, null, null)),
                 List.of());
 
-        PeerStats stats = PeerStats.of(netmapOf(1, prefixes("10.0.0.0/16"), members), paths, report, actual, NOW);
+        PeerStats stats =
+                PeerStats.of(netmapOf(1, prefixes("10.0.0.0/16"), members), member(9), null, report, actual, NOW);
 
         assertEquals(
                 List.of(

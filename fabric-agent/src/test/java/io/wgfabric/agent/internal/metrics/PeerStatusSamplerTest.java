@@ -58,7 +58,6 @@ class PeerStatusSamplerTest {
     }
 
     private static Heartbeat heartbeat(List<TunnelStatus> pairs) {
-        return new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0, null, null, null, null, null, pairs)
-                .withOnDemand(true);
+        return new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0, null, null, null, null, null, pairs);
     }
 }

@@ -5,9 +5,9 @@ import static io.wgfabric.agent.internal.TestFixtures.netmapOf;
 import static io.wgfabric.agent.internal.TestFixtures.prefixes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.internal.host.PortSharing;
@@ -29,21 +29,25 @@ import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodeEndpoints.ReflexiveCandidate;
 import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
-import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
 import io.wgfabric.protocol.internal.crypto.PrivateKey;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
-import io.wgfabric.protocol.internal.peering.EndpointCandidate;
-import io.wgfabric.protocol.internal.peering.PeerPath;
-import io.wgfabric.protocol.internal.peering.Reachability;
+import io.wgfabric.protocol.internal.peering.EndpointCandidates;
+import io.wgfabric.protocol.internal.peering.FixedTunnel;
 import java.io.IOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
@@ -51,16 +55,29 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests the WireGuard paths that the reconcile loop gets. All candidates are loopback, so no check leaves the host. */
-class PathSelectorTest implements PeerConnectionManager.Listener {
+final class PathSelectorTest implements PeerConnectionManager.Listener {
     private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final List<Prefix> POOLS = prefixes("10.9.0.0/24");
     private static final PrivateKey OWN_KEY = PrivateKey.generate(new SecureRandom());
 
     private final Map<PublicKey, ObservedPeerState> entries = new HashMap<>();
     private ObservedInterfaceState spare = ObservedInterfaceState.absent();
-    private PathSelector selector = new PathSelector(PathReport.INITIAL, null, hub -> true, () -> {});
-    private @Nullable PeerConnectionManager connections;
+    private final DatagramSocket wireGuard = new DatagramSocket(0, InetAddress.getLoopbackAddress());
+    private final ActiveConnections active = new ActiveConnections();
+    private final SessionHistory sessions = new SessionHistory(List.of());
+    private final CompletableFuture<NodeId> changed = new CompletableFuture<>();
+    private final PeerConnectionManager connections;
+    private volatile CompletableFuture<Boolean> listenerMayReturn = CompletableFuture.completedFuture(true);
+    private PathSelector selector;
     private Instant now = START;
+
+    PathSelectorTest() throws Exception {
+        var client = new ControlPlaneClient(SSLContext.getDefault(), List.of("127.0.0.1:1"), null);
+        var ports = new NodeEndpoints(List.of(), wireGuard.getLocalPort(), 1);
+        connections = PeerConnectionManager.start(NodeId.of(3), ports, PortSharing.TRANSLATED, client, this);
+        selector = new PathSelector(connections, active, sessions);
+    }
 
     private static Member member(
             long id, NodeRole role, String addresses, @Nullable String reflexive, KeyRotation.@Nullable Phase phase) {
@@ -98,25 +115,18 @@ class PathSelectorTest implements PeerConnectionManager.Listener {
         return PublicKey.of(bytes);
     }
 
-    private void connectOnDemand(Member self) throws Exception {
-        var client = new ControlPlaneClient(SSLContext.getDefault(), List.of("127.0.0.1:1"), null);
-        if (connections == null) {
-            connections =
-                    PeerConnectionManager.start(self.id(), self.endpoints(), PortSharing.TRANSLATED, client, this);
-        }
-        selector.setConnections(connections);
-    }
-
     @AfterEach
     void close() {
-        selector.close();
-        if (connections != null) {
-            connections.close();
-        }
+        listenerMayReturn.complete(true);
+        connections.close();
+        wireGuard.close();
     }
 
     @Override
-    public void onConnectionChange(NodeId peer, boolean urgent) {}
+    public void onConnectionChange(NodeId peer, boolean urgent) {
+        changed.complete(peer);
+        listenerMayReturn.join();
+    }
 
     @Override
     public void onRelayChange() {}
@@ -130,9 +140,20 @@ class PathSelectorTest implements PeerConnectionManager.Listener {
     }
 
     private Map<NodeId, PeerPath> select(Netmap netmap, Member self) throws IOException {
-        var actual = new ObservedWireGuardState(interfaceWith(OWN_KEY, entries), spare);
-        selector.selectAll(new PathSelector.Input(netmap, self, slot -> OWN_KEY, actual, now));
+        selector.selectAll(input(netmap, self));
         return selector.selected();
+    }
+
+    private PathInput input(Netmap netmap, Member self) {
+        var actual = new ObservedWireGuardState(interfaceWith(OWN_KEY, entries), spare);
+        return new PathInput(netmap, self, slot -> OWN_KEY, actual, now);
+    }
+
+    /** Sends a packet to an idle peer as WireGuard would, and waits until the event loop reports the change. */
+    private void sendFirstPacket(PeerPath path) throws Exception {
+        wireGuard.send(new DatagramPacket(
+                new byte[64], 64, Objects.requireNonNull(path.main()).toSocketAddress()));
+        changed.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 
     private PeerPath pathBetween(Member self, Member other, Member... hubs) throws IOException {
@@ -141,46 +162,40 @@ class PathSelectorTest implements PeerConnectionManager.Listener {
         return Objects.requireNonNull(select(netmapOf(5, POOLS, members), self).get(other.id()));
     }
 
-    private PeerPath.OnDemand onDemandPath(Member self, Member other) throws IOException {
-        return assertInstanceOf(PeerPath.OnDemand.class, pathBetween(self, other));
-    }
-
     @Test
     void idlePeersGetDistinctProxies() throws Exception {
         Member self = peer(3, "127.0.0.3");
-        connectOnDemand(self);
 
         List<Endpoint> proxies =
                 select(netmapOf(5, POOLS, List.of(self, peer(4, "127.0.0.4"), peer(5, "127.0.0.5"))), self)
                         .values()
                         .stream()
-                        .map(path -> ((PeerPath.OnDemand) path).main())
+                        .map(path -> Objects.requireNonNull(path.main()))
                         .toList();
 
         assertEquals(2, Set.copyOf(proxies).size());
         assertTrue(proxies.stream().allMatch(proxy -> proxy.address().isLoopback()));
-        assertTrue(selector.isIdle());
+        assertTrue(active.isEmpty());
     }
 
     @Test
     void onlyActivePairTakesPartInKeyRotation() throws Exception {
         Member self = peer(3, "127.0.0.3");
         Member rotating = member(4, NodeRole.PEER, "127.0.0.4", null, KeyRotation.Phase.MOVE_OUT);
-        connectOnDemand(self);
-        assertNull(onDemandPath(self, rotating).spare());
 
-        Objects.requireNonNull(connections).wake(rotating.id());
-        PeerPath.OnDemand active = onDemandPath(self, rotating);
+        assertNull(pathBetween(self, rotating).spare());
 
-        assertTrue(active.migrates());
-        assertNotNull(active.spare());
+        sendFirstPacket(pathBetween(self, rotating));
+        PeerPath busy = pathBetween(self, rotating);
+        assertTrue(busy.migrates());
+        assertNotNull(busy.spare());
 
         // The connection is idle again, but the peer may have completed its move.
         connections.retain(InterfaceSlot.MAIN, peer -> false);
-        PeerPath.OnDemand idle = onDemandPath(self, rotating);
+        PeerPath idle = pathBetween(self, rotating);
         assertFalse(idle.migrates());
         assertNotNull(idle.spare());
-        assertNull(onDemandPath(self, peer(4, "127.0.0.4")).spare());
+        assertNull(pathBetween(self, peer(4, "127.0.0.4")).spare());
     }
 
     @Test
@@ -190,112 +205,87 @@ class PathSelectorTest implements PeerConnectionManager.Listener {
         var session = new ObservedPeerState(Set.of(), Endpoint.parse("192.0.2.4:51821"), 0, now, 1_000, 1_000);
         spare = interfaceWith(
                 PrivateKey.generate(new SecureRandom()), Map.of(other.keys().spare(), session));
-        connectOnDemand(self);
 
-        assertNotNull(onDemandPath(self, other).spare());
+        assertNotNull(pathBetween(self, other).spare());
 
-        assertEquals(List.of(), selector.report(now).connections(), "the old endpoint has not been checked");
+        assertEquals(List.of(), active.report(), "the old endpoint has not been checked");
     }
 
     @Test
     void renewsLostSessionWhilePeerMayStillUseIt() throws Exception {
         Member self = peer(3, "127.0.0.3");
         Member other = peer(4, "127.0.0.4");
-        connectOnDemand(self);
-        session(other, 1_000);
-        assertFalse(onDemandPath(self, other).renewsSession());
 
-        // A reboot keeps only the stored report.
-        PathReport stored = JsonRecordCodec.read(JsonRecordCodec.write(selector.report(now)), PathReport.class);
-        selector = new PathSelector(stored, null, hub -> true, () -> {});
-        connectOnDemand(self);
+        session(other, 1_000);
+        assertEquals(0, pathBetween(self, other).keepaliveSeconds());
+
+        // A reboot keeps only the stored sessions.
+        selector = new PathSelector(connections, active, new SessionHistory(sessions.usable(now)));
+
         entries.clear();
-        assertTrue(onDemandPath(self, other).renewsSession());
+        assertEquals(FixedTunnel.KEEPALIVE_SECONDS, pathBetween(self, other).keepaliveSeconds());
 
         now = now.plus(ObservedPeerState.SESSION_LIFETIME);
-        assertFalse(onDemandPath(self, other).renewsSession());
+        assertEquals(0, pathBetween(self, other).keepaliveSeconds());
     }
 
     @Test
-    void listedPeerKeepsPermanentTunnel() throws Exception {
-        Member self = peer(4, "127.0.0.4");
-        Member older = peer(3, "127.0.0.3");
-        connectOnDemand(self);
-
-        assertTrue(selector.setStaticPeers(List.of(older.id())));
-        assertEquals(
-                Reachability.KEEPALIVE_SECONDS,
-                assertInstanceOf(PeerPath.Direct.class, pathBetween(self, older))
-                        .keepaliveSeconds());
-        assertFalse(selector.addStaticPeers(List.of()), "an incomplete list must not remove a peer");
-
-        assertTrue(selector.setStaticPeers(List.of()));
-        assertInstanceOf(PeerPath.OnDemand.class, pathBetween(self, older));
-    }
-
-    @Test
-    void staticPeersBehindNatsAgreeOnHubAndKeepExistingSession() throws IOException {
-        Member left = behindNat(4);
-        Member right = behindNat(5);
-        PeerPath viaHub = pathBetween(left, right, hub(1), hub(2));
-        assertInstanceOf(PeerPath.ViaHub.class, viaHub);
-        assertEquals(viaHub, pathBetween(right, left, hub(1), hub(2)));
-
-        session(right, 1);
-        assertInstanceOf(PeerPath.Direct.class, pathBetween(left, right, hub(1), hub(2)));
-    }
-
-    @Test
-    void staticPeerWithoutSessionMovesToHubAndTriesEachAddress() throws IOException {
-        Member self = peer(4, "192.0.2.4");
-        Member other = peer(3, "192.0.2.3 203.0.113.3");
-        assertInstanceOf(PeerPath.Direct.class, pathBetween(self, other, hub(1)));
-
-        now = now.plus(StaticPathSelector.DIRECT_TIMEOUT).plus(StaticPathSelector.CANDIDATE_TIMEOUT);
-        PeerPath.Direct attempt = assertInstanceOf(PeerPath.ViaHub.class, pathBetween(self, other, hub(1)))
-                .attempt();
-        assertEquals(
-                Endpoint.parse("203.0.113.3:51820"),
-                Objects.requireNonNull(Objects.requireNonNull(attempt).candidate())
-                        .main());
-
-        session(other, 1);
-        assertInstanceOf(PeerPath.Direct.class, pathBetween(self, other, hub(1)));
-    }
-
-    @Test
-    void staticPeerStaysOnHubDuringKeyRotation() throws IOException {
-        Member self = peer(4, "192.0.2.4");
-        Member other = peer(3, "192.0.2.3");
-        pathBetween(self, other, hub(1));
-        now = now.plus(StaticPathSelector.DIRECT_TIMEOUT);
-        assertInstanceOf(PeerPath.ViaHub.class, pathBetween(self, other, hub(1)));
-
+    void plainNodeIsFixedEndpointAndSkipsKeyRotations() throws IOException {
+        Member plain = peer(4, "192.0.2.4").withEndpoints(NodeEndpoints.fixedAt(addresses("192.0.2.4"), 4500));
+        Endpoint endpoint = Endpoint.parse("192.0.2.4:4500");
+        session(plain, 1_000);
         Member rotating = member(3, NodeRole.PEER, "192.0.2.3", null, KeyRotation.Phase.MOVE_OUT);
-        assertInstanceOf(PeerPath.ViaHub.class, pathBetween(self, rotating, hub(1)));
-        assertInstanceOf(PeerPath.ViaHub.class, pathBetween(self, other, hub(1)));
+        assertEquals(new PeerPath(endpoint, null, false, 0), pathBetween(rotating, plain));
+        assertEquals(
+                new PeerPath(endpoint, null, false, FixedTunnel.KEEPALIVE_SECONDS), pathBetween(behindNat(3), plain));
+
+        Member withoutAddress = plain.withEndpoints(NodeEndpoints.fixedAt(List.of(), 4500));
+        assertEquals(new PeerPath(null, null, false, 0), pathBetween(behindNat(3), withoutAddress, hub(1)));
     }
 
     @Test
-    void staticPeerStaysOnHubAfterAgentRestart() throws IOException {
-        Member other = peer(3, "192.0.2.3");
-        Set<Prefix> viaHub = Set.copyOf(prefixes("10.9.0.1/32", "10.9.0.3/32"));
-        entries.put(hub(1).keys().main(), new ObservedPeerState(viaHub, null, 0, now, 1_000, 1_000));
+    void appliesPathChangeWithoutWaitingForEventLoop() throws Exception {
+        Member self = peer(3, "127.0.0.3");
+        Member other = peer(4, "127.0.0.4");
+        PeerPath idle = pathBetween(self, other);
+        listenerMayReturn = new CompletableFuture<>();
+        sendFirstPacket(idle);
 
-        assertInstanceOf(PeerPath.ViaHub.class, pathBetween(peer(4, "192.0.2.4"), other, hub(1)));
+        assertTimeoutPreemptively(TIMEOUT, () -> pathBetween(self, other));
+        assertEquals(
+                PathPhase.CONNECTING, active.state(other.id()).orElseThrow().phase());
+    }
+
+    @Test
+    void correctsRoamedEndpointOnlyAfterConnectionHasSeenIt() {
+        Member self = peer(3, "127.0.0.3");
+        Member other = peer(4, "127.0.0.4");
+        Endpoint roamed = Endpoint.parse("192.0.2.4:4000");
+        Endpoint proxy = Endpoint.parse("127.81.0.1:61000");
+        entries.put(other.keys().main(), new ObservedPeerState(Set.of(), roamed, 0, now, 1_000, 1_000));
+        PathInput input = input(netmapOf(5, POOLS, List.of(self, other)), self);
+
+        assertEquals(
+                roamed,
+                PathSelector.endpoint(
+                        input, other, InterfaceSlot.MAIN, new ConnectionSnapshot(PathState.IDLE, proxy, null)));
+        assertEquals(
+                proxy,
+                PathSelector.endpoint(
+                        input, other, InterfaceSlot.MAIN, new ConnectionSnapshot(PathState.IDLE, proxy, roamed)));
     }
 
     @Test
     void spokeReachesOtherNodesThroughFirstHub() throws Exception {
         Member self = peer(3, "127.0.0.3");
-        connectOnDemand(self);
 
-        Map<NodeId, PeerPath> paths =
-                select(netmapOf(POOLS, List.of(hub(1), hub(2), self, peer(4, "127.0.0.4")), Topology.HUB, null), self);
-
-        assertInstanceOf(PeerPath.OnDemand.class, paths.get(NodeId.of(2)));
-        assertEquals(new PeerPath.ViaHub(NodeId.of(1), null), paths.get(NodeId.of(4)));
-        assertTrue(selector.isIdle(), "an idle spoke must not ping its hubs");
+        Netmap netmap = netmapOf(POOLS, List.of(hub(1), hub(2), self, peer(4, "127.0.0.4")), Topology.HUB, null);
+        assertEquals(Set.of(NodeId.of(1), NodeId.of(2)), select(netmap, self).keySet());
+        try (var hubs = new HubMonitor(hub -> true, () -> {})) {
+            assertTrue(hubs.update(netmap, self, active));
+            assertEquals(NodeId.of(1), hubs.selected());
+            assertFalse(hubs.isPinging(), "an idle spoke must not ping its hubs");
+        }
     }
 
     @Test
@@ -306,11 +296,7 @@ class PathSelectorTest implements PeerConnectionManager.Listener {
         Netmap netmap = netmapOf(5, POOLS, List.of(self, malicious));
         List<Endpoint> expected = List.of(Endpoint.parse("192.0.2.6:51820"));
 
-        assertEquals(expected, EndpointCandidate.toCheck(netmap, self, malicious, InterfaceSlot.MAIN));
-        assertEquals(
-                expected,
-                EndpointCandidate.of(netmap, self, malicious).stream()
-                        .map(EndpointCandidate::main)
-                        .toList());
+        assertEquals(expected, EndpointCandidates.toCheck(netmap, self, malicious, InterfaceSlot.MAIN));
+        assertNull(FixedTunnel.of(netmap, self, malicious).endpoint());
     }
 }

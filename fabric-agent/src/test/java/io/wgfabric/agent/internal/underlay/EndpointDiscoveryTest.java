@@ -11,14 +11,18 @@ import io.wgfabric.api.node.NodeEndpoints.ReflexiveCandidate;
 import io.wgfabric.protocol.internal.system.WireGuardPorts;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class EndpointDiscoveryTest {
     private static final List<Address> LOCAL = List.of(Address.parse("10.0.0.2"));
-    private static final List<String> MANAGERS = List.of("m1:7443", "m2:7443");
     private static final NodeEndpoints PUBLISHED = new NodeEndpoints(LOCAL, 51820, 51821);
 
     private final EndpointDiscovery discovery = new EndpointDiscovery();
+
+    private void observe(String... endpoints) {
+        discovery.setRelayObservations(Stream.of(endpoints).map(Endpoint::parse).toList());
+    }
 
     private Optional<NodeEndpoints> confirmed(NodeEndpoints published) {
         Optional<NodeEndpoints> first = discovery.pollUpdate(LOCAL, WireGuardPorts.of(PUBLISHED), true, published);
@@ -28,15 +32,13 @@ class EndpointDiscoveryTest {
 
     @Test
     void nodeObservedAtLocalAddressIsNotBehindNat() {
-        discovery.observe("m1:7443", Endpoint.parse("10.0.0.2:51820"));
+        observe("10.0.0.2:51820");
         assertTrue(confirmed(PUBLISHED).isEmpty());
-        assertTrue(discovery.nextManagerToQuery(MANAGERS, LOCAL).isEmpty());
     }
 
     @Test
-    void reportsFirstObservationAndQueriesSecondManager() {
-        discovery.observe("m1:7443", Endpoint.parse("192.0.2.9:4000"));
-        assertEquals(Optional.of("m2:7443"), discovery.nextManagerToQuery(MANAGERS, LOCAL));
+    void reportsFirstObservation() {
+        observe("192.0.2.9:4000");
         NodeEndpoints reported = confirmed(PUBLISHED).orElseThrow();
         assertEquals(new ReflexiveCandidate(Endpoint.parse("192.0.2.9:4000"), true), reported.reflexive());
         assertFalse(discovery.hasPendingUpdate(reported));
@@ -44,19 +46,16 @@ class EndpointDiscoveryTest {
 
     @Test
     void differentPortsIndicateEndpointDependentMapping() {
-        discovery.observe("m1:7443", Endpoint.parse("192.0.2.9:4000"));
-        discovery.observe("m2:7443", Endpoint.parse("192.0.2.9:4001"));
+        observe("192.0.2.9:4000", "192.0.2.9:4001");
         ReflexiveCandidate reported = confirmed(PUBLISHED).orElseThrow().reflexive();
         assertEquals(new ReflexiveCandidate(Endpoint.parse("192.0.2.9:4000"), false), reported);
-        assertTrue(discovery.nextManagerToQuery(MANAGERS, LOCAL).isEmpty());
     }
 
     @Test
     void newMappingDiscardsStaleObservations() {
-        discovery.observe("m1:7443", Endpoint.parse("192.0.2.9:4000"));
-        discovery.observe("m2:7443", Endpoint.parse("192.0.2.9:4000"));
+        observe("192.0.2.9:4000", "192.0.2.9:4000");
         NodeEndpoints before = confirmed(PUBLISHED).orElseThrow();
-        discovery.observe("m1:7443", Endpoint.parse("192.0.2.9:5000"));
+        observe("192.0.2.9:5000");
         NodeEndpoints after = confirmed(before).orElseThrow();
         assertEquals(new ReflexiveCandidate(Endpoint.parse("192.0.2.9:5000"), true), after.reflexive());
     }
@@ -66,21 +65,19 @@ class EndpointDiscoveryTest {
         NodeEndpoints before =
                 new NodeEndpoints(LOCAL, 51820, 51821, new ReflexiveCandidate(Endpoint.parse("192.0.2.9:1"), true));
         assertTrue(confirmed(before).isEmpty());
-        discovery.observe("m1:7443", null);
-        assertFalse(discovery.hasObservations());
     }
 
     @Test
     void clearsReflexiveEndpointAfterLeavingNat() {
         NodeEndpoints before =
                 new NodeEndpoints(LOCAL, 51820, 51821, new ReflexiveCandidate(Endpoint.parse("192.0.2.9:1"), true));
-        discovery.observe("m1:7443", Endpoint.parse("10.0.0.2:51820"));
+        observe("10.0.0.2:51820");
         assertEquals(PUBLISHED, confirmed(before).orElseThrow());
     }
 
     @Test
     void configuredAddressDisablesNatDetection() {
-        discovery.observe("m1:7443", Endpoint.parse("192.0.2.9:4000"));
+        observe("192.0.2.9:4000");
         assertTrue(discovery
                 .pollUpdate(LOCAL, WireGuardPorts.of(PUBLISHED), false, PUBLISHED)
                 .isEmpty());

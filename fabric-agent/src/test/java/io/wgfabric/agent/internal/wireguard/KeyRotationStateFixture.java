@@ -1,5 +1,7 @@
 package io.wgfabric.agent.internal.wireguard;
 
+import static io.wgfabric.agent.internal.TestFixtures.desiredPeer;
+
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
@@ -74,7 +76,7 @@ public enum KeyRotationStateFixture {
     public DesiredWireGuardState nodeState(Address peer) {
         boolean last = this == PEERS_CHANGED;
         List<DesiredPeer> peers = new ArrayList<>();
-        peers.add(new DesiredPeer(
+        peers.add(desiredPeer(
                 "peer",
                 allowedIps(2),
                 publicKey(10),
@@ -100,14 +102,14 @@ public enum KeyRotationStateFixture {
 
     private static DesiredPeer idlePeer(String id, int number, int key, int host) {
         Endpoint endpoint = Endpoint.parse("10.99.0." + (100 + host) + ":51820");
-        return new DesiredPeer(
+        return desiredPeer(
                 id, allowedIps(number), publicKey(key), null, ObservedWireGuardState.MAIN, true, endpoint, null, 0);
     }
 
     /** Returns the desired WireGuard state of the remote peer. That peer does not initiate handshakes. */
     public DesiredWireGuardState peerState() {
         @Nullable PublicKey spare = hasSpare() ? publicKey(1) : null;
-        DesiredPeer node = new DesiredPeer(
+        DesiredPeer node = desiredPeer(
                 "node", allowedIps(1), nodeMainKey().privateKey().publicKey(), spare, slot(), false, null, null, 0);
         return new DesiredWireGuardState(
                 addresses(2),

@@ -1,5 +1,6 @@
 package io.wgfabric.agent.internal.wireguard;
 
+import static io.wgfabric.agent.internal.TestFixtures.desiredPeer;
 import static io.wgfabric.agent.internal.TestFixtures.testPsk;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -46,11 +47,11 @@ class ReconcilerTest {
     }
 
     private static DesiredPeer asInitiator(int slot, PublicKey main) {
-        return new DesiredPeer("b", PEER_IPS, main, PEER_SPARE, slot, true, ENDPOINT_A, ENDPOINT_B, 25);
+        return desiredPeer("b", PEER_IPS, main, PEER_SPARE, slot, true, ENDPOINT_A, ENDPOINT_B, 25);
     }
 
     private static DesiredPeer asResponder(int slot) {
-        return new DesiredPeer("b", PEER_IPS, PEER_MAIN, PEER_SPARE, slot, false, ENDPOINT_A, ENDPOINT_B, 25);
+        return desiredPeer("b", PEER_IPS, PEER_MAIN, PEER_SPARE, slot, false, ENDPOINT_A, ENDPOINT_B, 25);
     }
 
     private static DesiredWireGuardState network(
@@ -85,7 +86,7 @@ class ReconcilerTest {
     void exitNodeCannotSendAsAnotherNodeOnTheSpareInterface() {
         Set<Prefix> routes = Set.of(PEER_V4, Prefix.parse("0.0.0.0/0"), Prefix.parse("::/0"));
         apply(network(
-                MAIN, SPARE, new DesiredPeer("b", routes, PEER_MAIN, PEER_SPARE, 1, true, ENDPOINT_A, ENDPOINT_B, 25)));
+                MAIN, SPARE, desiredPeer("b", routes, PEER_MAIN, PEER_SPARE, 1, true, ENDPOINT_A, ENDPOINT_B, 25)));
         Set<Prefix> allowed = peer(1, PEER_SPARE).allowedIps();
         assertEquals(
                 List.of("100.63.255.255", "100.64.0.2", "100.65.0.0", "2001:db8::1"),
@@ -128,10 +129,10 @@ class ReconcilerTest {
 
     @Test
     void movesPrefixBetweenPeersWithoutReplacingAllowedIps() {
-        DesiredPeer both = new DesiredPeer("b", PEER_IPS, PEER_MAIN, null, 0, false, null, null, 0);
-        DesiredPeer none = new DesiredPeer("c", Set.of(), PEER_NEXT, null, 0, false, null, null, 0);
-        DesiredPeer less = new DesiredPeer("b", Set.of(PEER_V4), PEER_MAIN, null, 0, false, null, null, 0);
-        DesiredPeer more = new DesiredPeer("c", Set.of(PEER_V6), PEER_NEXT, null, 0, false, null, null, 0);
+        DesiredPeer both = desiredPeer("b", PEER_IPS, PEER_MAIN, null, 0, false, null, null, 0);
+        DesiredPeer none = desiredPeer("c", Set.of(), PEER_NEXT, null, 0, false, null, null, 0);
+        DesiredPeer less = desiredPeer("b", Set.of(PEER_V4), PEER_MAIN, null, 0, false, null, null, 0);
+        DesiredPeer more = desiredPeer("c", Set.of(PEER_V6), PEER_NEXT, null, 0, false, null, null, 0);
         apply(network(MAIN, null, both, none));
         assertEquals(
                 List.of(new WireGuardChange.AddAllowedIps(0, PEER_NEXT, Set.of(PEER_V6), Set.of(PEER_V6))),
@@ -171,9 +172,9 @@ class ReconcilerTest {
     @Test
     void enablesKeepaliveTemporarilyDuringMigration() {
         DesiredPeer onMain =
-                new DesiredPeer("b", Set.of(PEER_V4), PEER_MAIN, PEER_SPARE, 0, true, ENDPOINT_A, ENDPOINT_B, 0);
+                desiredPeer("b", Set.of(PEER_V4), PEER_MAIN, PEER_SPARE, 0, true, ENDPOINT_A, ENDPOINT_B, 0);
         DesiredPeer onSpare =
-                new DesiredPeer("b", Set.of(PEER_V4), PEER_MAIN, PEER_SPARE, 1, true, ENDPOINT_A, ENDPOINT_B, 0);
+                desiredPeer("b", Set.of(PEER_V4), PEER_MAIN, PEER_SPARE, 1, true, ENDPOINT_A, ENDPOINT_B, 0);
         apply(network(MAIN, SPARE, onMain));
         assertEquals(0, peer(0, PEER_MAIN).keepaliveSeconds());
         backend.handshake(0, PEER_MAIN, RECENTLY);
@@ -228,7 +229,7 @@ class ReconcilerTest {
     void keepsSpareInterfaceUntilUnused() {
         moveToSpare();
         backend.handshake(0, PEER_MAIN, LONG_AGO);
-        DesiredPeer onMain = new DesiredPeer("b", PEER_IPS, PEER_MAIN, null, 0, true, ENDPOINT_A, null, 25);
+        DesiredPeer onMain = desiredPeer("b", PEER_IPS, PEER_MAIN, null, 0, true, ENDPOINT_A, null, 25);
         DesiredWireGuardState withoutSpare = network(MAIN, null, onMain);
         apply(withoutSpare);
         assertEquals(new ReconcilePlan(List.of(), Set.of("b")), apply(withoutSpare));
@@ -250,7 +251,7 @@ class ReconcilerTest {
     void defaultRouteStaysOnDrainingSpareUntilMainHasSession() {
         Set<Prefix> routes = Set.of(PEER_V4, Prefix.parse("0.0.0.0/0"));
         IntFunction<DesiredPeer> exitNode =
-                slot -> new DesiredPeer("b", routes, PEER_MAIN, PEER_SPARE, slot, true, ENDPOINT_A, ENDPOINT_B, 25);
+                slot -> desiredPeer("b", routes, PEER_MAIN, PEER_SPARE, slot, true, ENDPOINT_A, ENDPOINT_B, 25);
         apply(network(MAIN, SPARE, exitNode.apply(1)));
         backend.handshake(1, PEER_SPARE, RECENTLY);
 
@@ -295,7 +296,7 @@ class ReconcilerTest {
 
     private static DesiredPeer withPsks(int slot, @Nullable PresharedKey main, @Nullable PresharedKey spare) {
         return new DesiredPeer(
-                "b", PEER_IPS, PEER_MAIN, PEER_SPARE, slot, true, ENDPOINT_A, ENDPOINT_B, 25, main, spare, false);
+                "b", PEER_IPS, PEER_MAIN, PEER_SPARE, slot, ENDPOINT_A, ENDPOINT_B, 25, main, spare, false);
     }
 
     @Test

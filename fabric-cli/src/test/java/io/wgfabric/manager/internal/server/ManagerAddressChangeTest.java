@@ -57,7 +57,6 @@ final class ManagerAddressChangeTest extends ClusterTestBase {
                 ports.replicationPort(),
                 ports.wireguardPort(),
                 ports.sparePort(),
-                0,
                 "wgf0",
                 false);
     }
@@ -113,7 +112,6 @@ final class ManagerAddressChangeTest extends ClusterTestBase {
                 local.replicationPort(),
                 local.wireguardPort(),
                 local.sparePort(),
-                0,
                 "wgf0",
                 false,
                 null,

@@ -131,15 +131,7 @@ public final class NodePresenceTracker {
     }
 
     private void recordPairs(NodeId node, Instant at, List<TunnelStatus> reports) {
-        if (connectsOnDemand(node)) {
-            pairs.replace(node, at, reports, this::isKnown);
-        } else {
-            pairs.record(node, at, reports, this::isKnown);
-        }
-    }
-
-    public boolean connectsOnDemand(NodeId node) {
-        return last(node).map(last -> last.heartbeat().onDemand()).orElse(false);
+        pairs.replace(node, at, reports, this::isKnown);
     }
 
     /** Records evidence other than a heartbeat that a node is alive. {@code age} is the age of that evidence. */

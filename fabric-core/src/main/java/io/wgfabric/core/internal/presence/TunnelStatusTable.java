@@ -109,7 +109,7 @@ final class TunnelStatusTable {
     }
 
     /**
-     * Stores the reports of a node that connects on demand. Tunnels that {@link Heartbeat#tunnels} would have listed have
+     * Stores the reports in a node's heartbeat. Tunnels that {@link Heartbeat#tunnels} would have listed have
      * gone idle, and are removed.
      */
     synchronized void replace(NodeId node, Instant at, List<TunnelStatus> reports, Predicate<NodeId> isKnown) {

@@ -10,13 +10,19 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.core.NodeConfig;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
-import io.wgfabric.protocol.internal.peering.StaticPeer;
+import io.wgfabric.protocol.internal.netmap.SubnetRouteFilter;
+import io.wgfabric.protocol.internal.peering.FixedTunnel;
+import io.wgfabric.protocol.internal.peering.HubSelector;
+import io.wgfabric.protocol.internal.peering.RoutePlan;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -57,14 +63,21 @@ public final class DefaultNodeConfig implements NodeConfig {
 
     @Override
     public List<Peer> peers() {
-        return StaticPeer.allOf(netmap, self).stream()
-                .map(peer -> new Peer(
-                        peer.member().id(),
-                        peer.member().name(),
-                        peer.member().keys().main(),
-                        peer.allowedIps(),
-                        peer.endpoint(),
-                        peer.keepaliveSeconds()))
+        NodeId hub = HubSelector.select(netmap, self, any -> true).orElse(null);
+        List<Prefix> excluded = self.isHub() ? List.of() : SubnetRouteFilter.unusableRoutes(netmap, self);
+        Map<NodeId, Set<Prefix>> allowedIps = new RoutePlan(netmap, self, hub, excluded, null).allowedIpsByPeer();
+        return netmap.members().stream()
+                .filter(peer -> netmap.hasTunnel(self, peer))
+                .map(peer -> {
+                    FixedTunnel tunnel = FixedTunnel.of(netmap, self, peer);
+                    return new Peer(
+                            peer.id(),
+                            peer.name(),
+                            peer.keys().main(),
+                            List.copyOf(allowedIps.getOrDefault(peer.id(), Set.of())),
+                            tunnel.endpoint(),
+                            tunnel.keepaliveSeconds());
+                })
                 .toList();
     }
 
@@ -108,6 +121,11 @@ public final class DefaultNodeConfig implements NodeConfig {
         }
         if (self.isHub() || !self.subnetRoutes().isEmpty()) {
             throw needsAgent("it is a hub, subnet router or exit node, and wg-quick does not set up forwarding");
+        }
+        if (!self.endpoints().isFixed()) {
+            throw cannotRender(
+                    Reason.NODE_WRONG_STATE,
+                    "other nodes expect it to run an agent; remove it, and join it with NodeEndpoints.fixedAt");
         }
         if (netmap.isRotating()) {
             throw cannotRender(

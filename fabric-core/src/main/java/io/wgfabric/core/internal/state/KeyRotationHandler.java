@@ -37,6 +37,9 @@ final class KeyRotationHandler {
         if (node.isDevice()) {
             return rejected(node.id(), Reason.INVALID, MessageCode.ROTATION_OF_DEVICE, node.name());
         }
+        if (node.endpoints().isFixed()) {
+            return rejected(node.id(), Reason.INVALID, MessageCode.ROTATION_OF_PLAIN_NODE, node.name());
+        }
         if (!node.isActive()) {
             MessageCode code =
                     node.isPending() ? MessageCode.ROTATION_OF_PENDING_NODE : MessageCode.ROTATION_OF_QUARANTINED_NODE;

@@ -12,7 +12,6 @@ import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.internal.TunnelStatus;
-import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.node.TrafficStats;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.state.GoldenSnapshotFixtures;
@@ -75,13 +74,8 @@ class JsonRecordCodecTest {
                 0L,
                 List.of(GoldenFileFixtures.NODE),
                 List.of(TunnelStatus.direct(GoldenFileFixtures.NODE, 12L))));
-        values.add(new HeartbeatResponse(
-                Endpoint.parse("[2001:db8::1]:51820"),
-                null,
-                true,
-                new HeartbeatResponse.StaticPeers(List.of(GoldenFileFixtures.NODE), true)));
-        values.add(new HeartbeatResponse(
-                null, new HeartbeatResponse.MonitoringAssignment(List.of(), List.of()), null, null));
+        values.add(new HeartbeatResponse(null, true));
+        values.add(new HeartbeatResponse(new HeartbeatResponse.MonitoringAssignment(List.of(), List.of()), null));
         values.add(new CertificateRequest(GoldenFileFixtures.bytes(5, 5)));
         values.add(new CertificateResponse(GoldenFileFixtures.bytes(5, 6), List.of(CA)));
         values.add(new PresharedKeyRequest(List.of(pair)));
@@ -179,10 +173,10 @@ class JsonRecordCodecTest {
 
     @Test
     void ignoresUnknownFieldsOnlyWhenTolerant() {
-        byte[] newer = "{\"next\":{\"of\":[1]},\"seen\":\"192.0.2.1:7\"}".getBytes(StandardCharsets.UTF_8);
+        byte[] newer = "{\"next\":{\"of\":[1]},\"idle\":true}".getBytes(StandardCharsets.UTF_8);
         assertEquals(
-                Endpoint.parse("192.0.2.1:7"),
-                JsonRecordCodec.readTolerant(newer, HeartbeatResponse.class).seen());
+                true,
+                JsonRecordCodec.readTolerant(newer, HeartbeatResponse.class).idle());
         assertThrows(JacksonException.class, () -> JsonRecordCodec.read(newer, HeartbeatResponse.class));
     }
 }

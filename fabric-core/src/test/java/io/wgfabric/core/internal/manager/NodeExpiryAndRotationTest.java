@@ -142,8 +142,8 @@ class NodeExpiryAndRotationTest {
         joinEphemeral(ClusterLimits.MIN_EPHEMERAL_GRACE);
         presence.recordHeartbeat(
                 NODE,
-                new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0, null, null, null, null, null, List.of())
-                        .withOnDemand(true));
+                new Heartbeat(
+                        1, Revision.ZERO, Revision.ZERO, "1", "test", 0, null, null, null, null, null, List.of()));
         presence.onGossip("lost", "{\"heartbeats\":[]}".getBytes(StandardCharsets.UTF_8));
         advance(Duration.ofSeconds(21));
         assertTrue(isMember());

@@ -123,7 +123,6 @@ class RouteFailoverPlannerTest {
                 report,
                 null,
                 null,
-                null,
                 null);
     }
 

@@ -124,8 +124,8 @@ class NodePresenceTrackerTest {
     }
 
     private static Heartbeat idleHeartbeat() {
-        return new Heartbeat(1, Revision.ZERO, Revision.ZERO, "0", "kernel", 0, null, null, null, null, null, List.of())
-                .withOnDemand(true);
+        return new Heartbeat(
+                1, Revision.ZERO, Revision.ZERO, "0", "kernel", 0, null, null, null, null, null, List.of());
     }
 
     /**

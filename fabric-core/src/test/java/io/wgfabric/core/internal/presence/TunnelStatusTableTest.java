@@ -163,12 +163,12 @@ class TunnelStatusTableTest {
         NodePresenceTracker receiver = new NodePresenceTracker(() -> now);
         TunnelStatus relayed = TunnelStatus.relayed(TWO, TWO, TunnelStatus.Transport.TLS);
         sender.recordHeartbeat(TWO, heartbeat());
-        sender.recordHeartbeat(ONE, heartbeat(relayed).withOnDemand(true));
+        sender.recordHeartbeat(ONE, heartbeat(relayed));
         sender.gossip(ReplicatedLogStub.create(datagram -> receiver.onGossip("m1", datagram)));
         assertEquals(List.of(relayed), receiver.pairs(ONE));
 
         now = now.plusSeconds(5);
-        sender.recordHeartbeat(ONE, heartbeat().withOnDemand(true));
+        sender.recordHeartbeat(ONE, heartbeat());
         sender.gossip(ReplicatedLogStub.create(datagram -> {
             assertInstanceOf(
                     PresenceGossip.Heartbeats.class,

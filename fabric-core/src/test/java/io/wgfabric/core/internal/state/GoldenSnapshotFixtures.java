@@ -125,7 +125,7 @@ public final class GoldenSnapshotFixtures {
                 new Node.Enrollment(NodeRole.PEER, List.of(), TOKEN, TIME, false, null),
                 new Node.Status(NodeState.PENDING, TIME, Message.text("waits for approval"), null, operator),
                 new Node.KeyState(new NodePublicKeys(key(6), key(7)), null, null),
-                new Node.Connectivity(new NodeEndpoints(List.of(), 51820, 51821), null, null));
+                new Node.Connectivity(NodeEndpoints.fixedAt(List.of(), 51820), null, null));
         return ClusterStateFixtures.modify(base, draft -> {
             draft.updateNode(quarantined);
             draft.tokens = draft.tokens.plus(approvalToken.id(), approvalToken);

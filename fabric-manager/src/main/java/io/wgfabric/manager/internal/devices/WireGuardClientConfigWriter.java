@@ -2,7 +2,7 @@ package io.wgfabric.manager.internal.devices;
 
 import static io.wgfabric.core.internal.service.WireGuardConfigSyntax.join;
 import static io.wgfabric.core.internal.service.WireGuardConfigSyntax.line;
-import static io.wgfabric.protocol.internal.peering.Reachability.KEEPALIVE_SECONDS;
+import static io.wgfabric.protocol.internal.peering.FixedTunnel.KEEPALIVE_SECONDS;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeName;

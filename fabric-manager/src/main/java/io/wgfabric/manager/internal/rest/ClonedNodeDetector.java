@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * alternate between two agent processes, whereas after a restart the old process stays silent. Each manager detects
  * this independently; agents alternate between two managers, so one of them does. Thread-safe.
  */
-final class ClonedNodeDetector {
+public final class ClonedNodeDetector {
     private static final Logger LOGGER = System.getLogger(ClonedNodeDetector.class.getName());
 
     /** Long enough to span two of the copies that an idle agent sends to its second manager. */
@@ -41,7 +41,7 @@ final class ClonedNodeDetector {
 
     private final AtomicLong lastCleanup = new AtomicLong();
 
-    ClonedNodeDetector() {
+    public ClonedNodeDetector() {
         this(System::nanoTime);
     }
 

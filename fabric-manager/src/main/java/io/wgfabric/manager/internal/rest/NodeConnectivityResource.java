@@ -67,7 +67,8 @@ final class NodeConnectivityResource {
                 || !peer.isActive()
                 || peer.addresses().isEmpty()
                 || isOffline(node.id())
-                || !context.presence().connectsOnDemand(node.id())) {
+                || context.presence().last(node.id()).isEmpty()
+                || !context.presence().hasTunnel(node.id())) {
             exchange.sendJson(200, ProbeResponse.NOT_RUN);
             return;
         }

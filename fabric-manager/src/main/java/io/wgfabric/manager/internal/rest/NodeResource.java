@@ -16,13 +16,11 @@ import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.RemovedNode;
 import io.wgfabric.api.internal.state.Token;
-import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.core.internal.manager.RouteFailoverPlanner;
-import io.wgfabric.core.internal.presence.StaticPeerList;
 import io.wgfabric.core.internal.state.InternalCommand;
 import io.wgfabric.manager.client.model.NodeInfo;
 import io.wgfabric.manager.internal.rest.messages.ApiRequests;
@@ -72,7 +70,7 @@ final class NodeResource {
             EnumSet.of(Token.State.VALID, Token.State.NOT_YET_VALID);
 
     private final RestApiDependencies context;
-    private final StaticPeerList staticPeerList;
+
     private final AsyncRestResponder support;
     private final NetmapUpdateSender broadcaster;
     private final RateLimiter updateLimiter = new RateLimiter(System::nanoTime, UPDATE_BURST, UPDATES_PER_SECOND);
@@ -80,7 +78,7 @@ final class NodeResource {
     NodeResource(RestApiDependencies context, AsyncRestResponder support, NetmapUpdateSender broadcaster) {
         this.broadcaster = broadcaster;
         this.context = context;
-        staticPeerList = new StaticPeerList(context.presence());
+
         this.support = support;
     }
 
@@ -134,15 +132,15 @@ final class NodeResource {
     }
 
     void heartbeat(RestExchange exchange) {
-        Endpoint observedEndpoint = null;
+
         HeartbeatResponse.MonitoringAssignment duty = null;
         boolean idleRequested = exchange.booleanParam("idle");
         boolean idleGranted = false;
-        HeartbeatResponse.StaticPeers staticPeers = null;
+
         if (exchange.caller() instanceof ApiCallerIdentity.Member member) {
             NodeId node = member.node().id();
-            boolean onDemand = exchange.booleanParam("onDemand");
-            Heartbeat heartbeat = exchange.parseBody(Heartbeat.class).withOnDemand(onDemand);
+
+            Heartbeat heartbeat = exchange.parseBody(Heartbeat.class);
             duty = new RouteFailoverPlanner(context.fabric().view(), context.presence())
                     .monitoringFor(member.node(), !support.isLeaderless());
             Heartbeat.ForwardingReport carrying = heartbeat.forwarding();
@@ -153,11 +151,7 @@ final class NodeResource {
             context.presence()
                     .recordHeartbeat(node, source, reportTrusted ? heartbeat : heartbeat.withoutForwardingReport());
             context.cloneDetector().onHeartbeat(node, exchange.header(Heartbeat.INSTANCE_HEADER), source);
-            if (onDemand) {
-                staticPeers = staticPeerList.of(member.node(), context.fabric().view());
-            } else {
-                observedEndpoint = context.observedEndpoints().endpointOf(node).orElse(null);
-            }
+
             if (member.node().isActive()) {
                 context.checkDrift(node, heartbeat, true);
             }
@@ -172,8 +166,7 @@ final class NodeResource {
             // A TLS handshake for each heartbeat of an idle node would cost more than all the rest.
             exchange.request().connection().keepOpenFor(Timing.IDLE_HEARTBEAT_INTERVAL);
         }
-        exchange.sendJson(
-                200, new HeartbeatResponse(observedEndpoint, duty, idleRequested ? idleGranted : null, staticPeers));
+        exchange.sendJson(200, new HeartbeatResponse(duty, idleRequested ? idleGranted : null));
     }
 
     void publishKey(RestExchange exchange) {

@@ -34,7 +34,7 @@ public record RestApiDependencies(
         NetmapPublisher netmaps,
         RejectedRequestAuditor rejections,
         NodePresenceTracker presence,
-        ObservedPeerEndpoints observedEndpoints,
+        ClonedNodeDetector cloneDetector,
         OutdatedNetmapDetector drift,
         NodeId self,
         InstantSource clock) {
@@ -42,10 +42,6 @@ public record RestApiDependencies(
     /** Returns the advertised {@code HOST:PORT} of this manager's REST API. */
     String apiAddress() {
         return fabric.view().node(self).map(Node::services).orElseThrow().api();
-    }
-
-    ClonedNodeDetector cloneDetector() {
-        return observedEndpoints.cloneDetector();
     }
 
     /** Compares the netmap version in a node's heartbeat with this manager's version. */

@@ -186,9 +186,8 @@ final class RestRouteTable {
                 route(POST, "/v1/heartbeat", nodes::heartbeat, NODE, PENDING)
                         .named(ApiTag.AGENT, "sendHeartbeat")
                         .describedAs(
-                                "Records a heartbeat. Returns the node's WireGuard endpoint as this manager sees it.")
+                                "Records a heartbeat. Returns what the node must monitor, and whether it may go idle.")
                         .query("idle", boolean.class, "Set to true to request a longer interval between heartbeats.")
-                        .query("onDemand", boolean.class, "Set to true if the node connects to its peers on demand.")
                         .accepts(Heartbeat.class)
                         .returns(HeartbeatResponse.class)
                         .withoutIdempotencyKey(),

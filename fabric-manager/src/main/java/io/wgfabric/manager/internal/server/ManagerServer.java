@@ -20,7 +20,7 @@ import io.wgfabric.core.internal.service.DefaultTokenIssuer;
 import io.wgfabric.core.internal.service.NodeJoinService;
 import io.wgfabric.manager.internal.relay.Relay;
 import io.wgfabric.manager.internal.relay.RelayKeyIssuer;
-import io.wgfabric.manager.internal.rest.ObservedPeerEndpoints;
+import io.wgfabric.manager.internal.rest.ClonedNodeDetector;
 import io.wgfabric.manager.internal.rest.RestApiDependencies;
 import io.wgfabric.manager.internal.rest.RestService;
 import io.wgfabric.manager.internal.rest.auth.PermissiveClientTrustManager;
@@ -199,7 +199,7 @@ public final class ManagerServer implements AutoCloseable {
                 netmaps,
                 refusals,
                 presence,
-                new ObservedPeerEndpoints(),
+                new ClonedNodeDetector(),
                 new OutdatedNetmapDetector(),
                 node.identity().node(),
                 fabric.clock());
@@ -253,15 +253,12 @@ public final class ManagerServer implements AutoCloseable {
         tasks.start();
         tasks.schedule(ServerKeyManager.RELOAD_INTERVAL, keyManager::reload);
         startUdpRelay(service.relay(), advertised);
-        if (settings.stunPort() != 0) {
-            resources.addFirst(StunServer.start(settings.bind(), settings.stunPort()));
-        }
+
         if (settings.tunnel()) {
             AgentLauncher.RunningAgent agent = agentLauncher
                     .get()
                     .start(new LocalNodeStore(node), settings.localAddress().toString());
             resources.addFirst(agent);
-            context.observedEndpoints().setSource(agent::observedEndpoint);
         }
         ClusterId cluster = context.keyring().cluster();
         String api = advertised.services().api();

@@ -4,7 +4,6 @@ import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
 import io.wgfabric.protocol.internal.system.UdpPortAvailabilityChecker;
 import java.io.IOException;
-import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -45,18 +44,6 @@ public final class PortChecker {
         InetAddress bind = bindAddress(settings);
         if (environment.logFactory().usesReplicationPort()) {
             requireFreeTcp(bind, settings.replicationPort(), "--replication-port");
-        }
-        if (settings.stunPort() != 0) {
-            requireFreeUdp(bind, settings.stunPort());
-        }
-    }
-
-    private static void requireFreeUdp(InetAddress bind, int port) throws IOException {
-        try (DatagramSocket socket = new DatagramSocket(null)) {
-            socket.bind(new InetSocketAddress(bind, port));
-        } catch (IOException e) {
-            String remedy = "choose another with --stun-port, or 0 to disable STUN";
-            throw new IOException("cannot bind UDP port " + port + " (" + e.getMessage() + "); " + remedy, e);
         }
     }
 

@@ -10,7 +10,6 @@ import org.jspecify.annotations.Nullable;
  * @param advertise the host name or address at which other nodes reach this manager
  * @param advertisedPort the API port as seen by other nodes
  * @param sparePort the UDP port of the standby WireGuard interface, which carries traffic during a key rotation
- * @param stunPort the UDP port of the STUN server, or 0 to disable it
  * @param tunnel whether this manager joins the mesh, which requires permission to create interfaces
  * @param sealingKey the path of the sealing key file, or null for {@code sealing.key} in the data directory
  * @param tls the HTTPS certificates, or null for the defaults
@@ -25,7 +24,7 @@ public record ServerSettings(
         int replicationPort,
         int wireguardPort,
         int sparePort,
-        int stunPort,
+
         String interfaceName,
         boolean tunnel,
         @Nullable String sealingKey,
@@ -43,18 +42,13 @@ public record ServerSettings(
         replicationHost = advertise.equals(replicationHost) ? null : replicationHost;
         IntStream.of(advertisedPort, port, replicationPort, wireguardPort, sparePort)
                 .forEach(ServerSettings::checkPort);
-        if (stunPort != 0) {
-            checkPort(stunPort);
-        }
+
         if (port == replicationPort) {
             throw new IllegalArgumentException("the API port and the replication port must differ");
         }
         if (wireguardPort == sparePort) {
             throw new IllegalArgumentException("the WireGuard port (--wireguard-port) and the port used "
                     + "during key rotation (--spare-port) must differ");
-        }
-        if (stunPort == wireguardPort || stunPort == sparePort) {
-            throw new IllegalArgumentException("the STUN port must differ from the WireGuard ports");
         }
     }
 
@@ -68,7 +62,6 @@ public record ServerSettings(
             int replicationPort,
             int wireguardPort,
             int sparePort,
-            int stunPort,
             String interfaceName,
             boolean tunnel) {
         this(
@@ -80,7 +73,6 @@ public record ServerSettings(
                 replicationPort,
                 wireguardPort,
                 sparePort,
-                stunPort,
                 interfaceName,
                 tunnel,
                 null,
@@ -99,7 +91,6 @@ public record ServerSettings(
                 replicationPort,
                 wireguardPort,
                 sparePort,
-                stunPort,
                 interfaceName,
                 tunnel,
                 file.toAbsolutePath().normalize().toString(),
@@ -117,7 +108,6 @@ public record ServerSettings(
                 replicationPort,
                 main,
                 spare,
-                stunPort,
                 interfaceName,
                 tunnel,
                 sealingKey,

@@ -39,7 +39,6 @@ class AccessPolicyResourceTest extends ManagerTestBase {
                 null,
                 null,
                 null,
-                null,
                 null);
         manager.context.presence().recordHeartbeat(node.id(), "192.0.2.1", heartbeat);
         TestRestClient admin = manager.operatorClient();

@@ -148,7 +148,6 @@ class NetmapTamperingTest {
                 defaults.replicationPort(),
                 defaults.wireguardPort(),
                 defaults.sparePort(),
-                0,
                 "wgf0",
                 false);
         server = ManagerServer.init(root.resolve("m1"), settings, TestCluster.pools(), TestCluster.environment());

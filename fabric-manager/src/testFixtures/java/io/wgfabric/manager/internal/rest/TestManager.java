@@ -123,7 +123,7 @@ final class TestManager implements AutoCloseable {
                 netmaps,
                 rejections,
                 presence,
-                new ObservedPeerEndpoints(),
+                new ClonedNodeDetector(),
                 new OutdatedNetmapDetector(),
                 self,
                 clock);

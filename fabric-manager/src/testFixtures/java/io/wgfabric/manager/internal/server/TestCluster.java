@@ -88,7 +88,7 @@ public final class TestCluster implements AutoCloseable {
     public static ServerSettings settings(String name) {
         int port = freePort();
         return new ServerSettings(
-                name, "127.0.0.1", port, "127.0.0.1", port, freePort(), freePort(), freePort(), 0, "wgf0", false);
+                name, "127.0.0.1", port, "127.0.0.1", port, freePort(), freePort(), freePort(), "wgf0", false);
     }
 
     /**

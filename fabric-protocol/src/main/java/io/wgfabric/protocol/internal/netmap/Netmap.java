@@ -206,7 +206,7 @@ public record Netmap(
                 .toList();
     }
 
-    /** Returns the members that run an agent. These members have tunnels to each other. */
+    /** Returns the managers and peers, which are all members except the devices. */
     public List<Member> agents() {
         return gateways == null
                 ? members
@@ -234,6 +234,11 @@ public record Netmap(
     /** Returns whether a member has tunnels only to the hubs. */
     public boolean isSpoke(Member member) {
         return isHubAndSpoke() && !member.isHub();
+    }
+
+    /** Returns whether two members have a WireGuard tunnel to each other. Devices connect only to their gateway. */
+    public boolean hasTunnel(Member a, Member b) {
+        return !a.id().equals(b.id()) && !a.isDevice() && !b.isDevice() && !(isSpoke(a) && isSpoke(b));
     }
 
     public DnsSettings dnsOrDefault() {
@@ -339,7 +344,7 @@ public record Netmap(
          * Returns whether this member is a peer with no forwarding role. Other nodes need only a WireGuard peer entry
          * for it: no routes, rules or changes to other peers.
          */
-        public boolean isPlainPeer() {
+        public boolean isLeafPeer() {
             return role == NodeRole.PEER && !isHub() && routes == null;
         }
 
@@ -383,8 +388,7 @@ public record Netmap(
                             gateway);
         }
 
-        public Member withPorts(int mainPort, int sparePort) {
-            var moved = new NodeEndpoints(endpoints.addresses(), mainPort, sparePort);
+        public Member withEndpoints(NodeEndpoints moved) {
             return new Member(
                     id, name, role, addresses, keys, moved, joined, api, rotation, hub, routes, tags, gateway);
         }

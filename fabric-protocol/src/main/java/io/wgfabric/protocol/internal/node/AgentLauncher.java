@@ -1,11 +1,8 @@
 package io.wgfabric.protocol.internal.node;
 
-import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
 import java.io.IOException;
 import java.util.List;
-import java.util.Optional;
 import java.util.ServiceLoader;
 
 /**
@@ -51,8 +48,6 @@ public interface AgentLauncher extends JoinClient.HostCheck {
 
     /** The agent that runs in a manager's process. */
     interface RunningAgent extends AutoCloseable {
-        /** Returns the endpoint of a node's WireGuard session with this manager, if any. Does not block. */
-        Optional<Endpoint> observedEndpoint(NodeId node);
 
         @Override
         void close();

@@ -9,12 +9,14 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The destinations that a node sends to each WireGuard peer, given the path to every other node.
+ * The destinations that a node sends to each WireGuard peer. They follow from the signed netmap, and never from
+ * whether another node is online.
  *
  * @param hub the hub that forwards this node's traffic; null unless it is a spoke with a hub
  * @param excluded the ranges whose subnet routes are ignored, such as directly attached subnets
@@ -23,15 +25,14 @@ import org.jspecify.annotations.Nullable;
 public record RoutePlan(
         Netmap netmap,
         Member self,
-        Map<NodeId, PeerPath> paths,
+
         @Nullable NodeId hub,
         Collection<Prefix> excluded,
         @Nullable NodeId exit) {
 
     /**
-     * Returns the WireGuard allowed IPs of each peer. These are its own addresses and subnet routes if it is direct,
-     * plus those of the nodes and devices that it forwards for. A spoke's hub also gets the pools and the subnet routes
-     * of other spokes.
+     * Returns the WireGuard allowed IPs of each peer. These are its own addresses and subnet routes, plus those of
+     * the devices whose gateway it is. A spoke's hub also gets the pools and the subnet routes of other spokes.
      */
     public Map<NodeId, Set<Prefix>> allowedIpsByPeer() {
         Map<NodeId, Set<Prefix>> allowedIps = new HashMap<>();
@@ -40,27 +41,25 @@ public record RoutePlan(
             prefixes.addAll(netmap.pools());
             prefixes.addAll(routesViaHub());
         }
-        for (Member member : netmap.members()) {
-            PeerPath path = paths.get(member.id());
-            if (path == null) {
-                continue;
-            }
-            NodeId nextHop = path instanceof PeerPath.ViaHub viaHub ? viaHub.hub() : member.id();
-            Set<Prefix> prefixes = allowedIps.computeIfAbsent(nextHop, id -> new TreeSet<>());
-            prefixes.addAll(routesVia(member, path));
-            if (hub == null || member.isHub()) {
-                member.addresses().forEach(address -> prefixes.add(address.toPrefix()));
-            }
+        for (Member member : netmap.agents()) {
+            nextHop(member).ifPresent(peer -> {
+                Set<Prefix> prefixes = allowedIps.computeIfAbsent(peer, id -> new TreeSet<>());
+                prefixes.addAll(routesVia(member));
+                if (peer.equals(member.id())) {
+                    member.addresses().forEach(address -> prefixes.add(address.toPrefix()));
+                }
+            });
         }
+        Map<NodeId, Optional<NodeId>> gatewayHops = new HashMap<>();
         for (Member device : netmap.devices()) {
-            NodeId gateway = device.gateway();
-            PeerPath path = gateway == null ? null : paths.get(gateway);
-            if (path != null) {
-                Set<Prefix> prefixes = allowedIps.computeIfAbsent(
-                        path instanceof PeerPath.ViaHub viaHub ? viaHub.hub() : gateway, id -> new TreeSet<>());
-                device.addresses().forEach(address -> prefixes.add(address.toPrefix()));
-                prefixes.addAll(withoutExcluded(device.subnetRoutes()));
-            }
+            Optional.ofNullable(device.gateway())
+                    .flatMap(gateway -> gatewayHops.computeIfAbsent(
+                            gateway, id -> netmap.member(id).flatMap(this::nextHop)))
+                    .ifPresent(peer -> {
+                        Set<Prefix> prefixes = allowedIps.computeIfAbsent(peer, id -> new TreeSet<>());
+                        device.addresses().forEach(address -> prefixes.add(address.toPrefix()));
+                        prefixes.addAll(withoutExcluded(device.subnetRoutes()));
+                    });
         }
         return allowedIps;
     }
@@ -72,21 +71,26 @@ public record RoutePlan(
         netmap.devices().stream()
                 .filter(device -> !self.id().equals(device.gateway()))
                 .forEach(device -> routed.addAll(withoutExcluded(device.subnetRoutes())));
-        for (Member member : netmap.members()) {
-            PeerPath path = paths.get(member.id());
-            if (path != null) {
-                routed.addAll(routesVia(member, path));
-            }
-        }
+        netmap.agents().stream()
+                .filter(member -> nextHop(member).isPresent())
+                .forEach(member -> routed.addAll(routesVia(member)));
         return routed;
+    }
+
+    /** Returns the WireGuard peer that leads to a node. Empty for this node itself, and between spokes without a hub. */
+    private Optional<NodeId> nextHop(Member member) {
+        if (member.id().equals(self.id())) {
+            return Optional.empty();
+        }
+        return Optional.ofNullable(netmap.hasTunnel(self, member) ? member.id() : hub);
     }
 
     /**
      * Returns the subnet routes that are reached through a node. Only the selected exit node gets the default route,
      * and not through a hub, which has its own.
      */
-    private List<Prefix> routesVia(Member member, PeerPath path) {
-        boolean useAsExit = member.id().equals(exit) && !(path instanceof PeerPath.ViaHub);
+    private List<Prefix> routesVia(Member member) {
+        boolean useAsExit = member.id().equals(exit) && netmap.hasTunnel(self, member);
         return member.subnetRoutes().stream()
                 .filter(route -> route.length() == 0 ? useAsExit : !isExcluded(route))
                 .toList();

@@ -10,11 +10,9 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.zip.CRC32;
 import org.bouncycastle.crypto.digests.SHA256Digest;
 import org.bouncycastle.crypto.macs.HMac;
@@ -41,8 +39,8 @@ public final class StunMessage {
     public static final int USERNAME = 0x0006;
     public static final int DATA = 0x0013;
     public static final int NONCE = 0x0015;
-    static final int ERROR_CODE = 0x0009;
-    static final int XOR_MAPPED_ADDRESS = 0x0020;
+    private static final int ERROR_CODE = 0x0009;
+    private static final int XOR_MAPPED_ADDRESS = 0x0020;
     private static final int MESSAGE_INTEGRITY = 0x0008;
     private static final int MESSAGE_INTEGRITY_SHA256 = 0x001c;
     private static final int FINGERPRINT = 0x8028;
@@ -66,13 +64,10 @@ public final class StunMessage {
     /** The offset of MESSAGE-INTEGRITY-SHA256, or -1. */
     private final int integrityOffset;
 
-    private final boolean hasFingerprint;
-
-    private StunMessage(byte[] datagram, Map<Integer, Bytes> attributes, int integrityOffset, boolean hasFingerprint) {
+    private StunMessage(byte[] datagram, Map<Integer, Bytes> attributes, int integrityOffset) {
         this.datagram = datagram;
         this.attributes = attributes;
         this.integrityOffset = integrityOffset;
-        this.hasFingerprint = hasFingerprint;
     }
 
     /** Returns a transaction ID that an off-path attacker cannot guess. */
@@ -135,7 +130,7 @@ public final class StunMessage {
                 attributes.putIfAbsent(type, Bytes.of(value));
             }
         }
-        return new StunMessage(datagram, attributes, integrityOffset, hasFingerprint);
+        return new StunMessage(datagram, attributes, integrityOffset);
     }
 
     public int type() {
@@ -148,14 +143,6 @@ public final class StunMessage {
 
     public Optional<Bytes> attribute(int type) {
         return Optional.ofNullable(attributes.get(type));
-    }
-
-    Set<Integer> attributeTypes() {
-        return Collections.unmodifiableSet(attributes.keySet());
-    }
-
-    boolean hasFingerprint() {
-        return hasFingerprint;
     }
 
     /** Returns the USERNAME attribute, or an empty string. */
@@ -268,13 +255,10 @@ public final class StunMessage {
         /** Ends the message with MESSAGE-INTEGRITY-SHA256. */
         public byte[] sign(Bytes key) {
             byte[] input = prefix(message.array(), message.position(), HMAC_SHA256_BYTES);
-            return add(MESSAGE_INTEGRITY_SHA256, hmac(key, input)).build(false);
+            return add(MESSAGE_INTEGRITY_SHA256, hmac(key, input)).build();
         }
 
-        public byte[] build(boolean withFingerprint) {
-            if (withFingerprint) {
-                add(FINGERPRINT, fingerprint(prefix(message.array(), message.position(), Integer.BYTES)));
-            }
+        public byte[] build() {
             message.putShort(2, (short) (message.position() - HEADER_BYTES));
             return Arrays.copyOf(message.array(), message.position());
         }

@@ -29,14 +29,13 @@ import org.jspecify.annotations.Nullable;
  * @param rejectedNetmaps the number of netmaps rejected since the agent started; null if not reported
  * @param pendingHandshakes the peers whose pending handshakes are all that prevents convergence on the applied revision; null or
  *     empty if something else prevents it or there are more than {@link #MAX_PENDING_HANDSHAKES}
- * @param tunnels reports on the tunnels that are not idle; null if not reported. A node that connects on demand lists all
+ * @param tunnels reports on the tunnels that are not idle; null if not reported. A node lists all
  *     of them, or else {@link #MAX_TUNNELS} that are consecutive in the cyclic order of peer IDs
  * @param filterError why the node has no packet filter; null if it has one
  * @param forwarding the state of forwarded subnets and devices; null unless a manager requested it with
  *     {@link HeartbeatResponse#monitoring}
  * @param exitSubnets the public subnets of an exit node's host, which are not reachable through it as part of the
  *     internet; null unless the node is an exit node
- * @param onDemand true if the node connects on demand. The manager sets it from the request's query
  * @param failure why the node cannot pass traffic; null if it can
  * @param declinedRoutes the ranges in which the node declines subnet routes; null if there are none
  */
@@ -57,7 +56,7 @@ public record Heartbeat(
         @Nullable String filterError,
         @Nullable ForwardingReport forwarding,
         @Nullable List<Prefix> exitSubnets,
-        @Nullable Boolean onDemand,
+
         @Nullable String failure,
         @Nullable List<Prefix> declinedRoutes) {
     /**
@@ -201,36 +200,12 @@ public record Heartbeat(
                 null,
                 null,
                 null,
-                null,
                 null);
-    }
-
-    /** Returns a copy that says whether the node connects on demand. */
-    public Heartbeat withOnDemand(boolean enabled) {
-        return new Heartbeat(
-                epoch,
-                applied,
-                converged,
-                version,
-                backend,
-                peers,
-                traffic,
-                caGeneration,
-                digest,
-                rejectedNetmaps,
-                pendingHandshakes,
-                tunnels,
-                filterError,
-                forwarding,
-                exitSubnets,
-                enabled ? true : null,
-                failure,
-                declinedRoutes);
     }
 
     /** Returns whether the node reports that all of its tunnels are idle. */
     public boolean hasOnlyIdleTunnels() {
-        return Boolean.TRUE.equals(onDemand) && tunnels != null && tunnels.isEmpty();
+        return tunnels != null && tunnels.isEmpty();
     }
 
     /** Returns whether two heartbeats differ at most in the revisions and digest of the netmap. */
@@ -251,7 +226,6 @@ public record Heartbeat(
                 filterError,
                 forwarding,
                 exitSubnets,
-                onDemand,
                 failure,
                 declinedRoutes));
     }
@@ -276,7 +250,6 @@ public record Heartbeat(
                         filterError,
                         forwarding,
                         exitSubnets,
-                        onDemand,
                         failure,
                         declinedRoutes);
     }
@@ -321,7 +294,6 @@ public record Heartbeat(
                 filterError,
                 null,
                 exitSubnets,
-                onDemand,
                 failure,
                 declinedRoutes);
     }

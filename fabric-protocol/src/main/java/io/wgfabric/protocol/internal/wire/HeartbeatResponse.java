@@ -9,29 +9,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * A manager's response to a heartbeat.
  *
- * @param seen the node's WireGuard endpoint on the main interface slot, as observed by this manager; null if they have
- *     no session
  * @param monitoring what the node must monitor; null unless it takes part in failover
  * @param idle whether the node's watch stream now proves its liveness, so that it may skip unchanged heartbeats; null
  *     if the node did not request this
- * @param staticPeers the peers that need permanent tunnels; null unless the node connects on demand
  */
 public record HeartbeatResponse(
-        @Nullable Endpoint seen,
-        @Nullable MonitoringAssignment monitoring,
-        @Nullable Boolean idle,
-        @Nullable StaticPeers staticPeers) {
-    /**
-     * The nodes that cannot connect on demand.
-     *
-     * @param nodes the IDs of those nodes
-     * @param complete false if the manager has just started; a node then only adds to its previous list
-     */
-    public record StaticPeers(List<NodeId> nodes, boolean complete) {
-        public StaticPeers {
-            nodes = List.copyOf(nodes);
-        }
-    }
+        @Nullable MonitoringAssignment monitoring, @Nullable Boolean idle) {
     /**
      * A manager's instruction to a node to monitor routes for failover. The node then sends a heartbeat with a {@link
      * Heartbeat.ForwardingReport} every second.

@@ -199,7 +199,7 @@ class NetmapStreamResourceTest {
         addPeers(100);
         var heartbeat =
                 new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0, null, null, null, null, null, List.of());
-        assertStatus(200, manager.clientFor(idle).send("POST", "/v1/heartbeat?onDemand=true", heartbeat));
+        assertStatus(200, manager.clientFor(idle).send("POST", "/v1/heartbeat", heartbeat));
         try (NetmapStreamReader idleWatch = new NetmapStreamReader(manager.clientFor(idle));
                 NetmapStreamReader activeWatch = new NetmapStreamReader(manager.clientFor(active));
                 InputStream frames = manager.clientFor(idle).openStream(RelayFrame.HTTP_PATH)) {

@@ -98,7 +98,7 @@ public final class IdleNodeUpdateScheduler {
     }
 
     private static boolean canWait(@Nullable Member before, Member after) {
-        return after.isPlainPeer()
+        return after.isLeafPeer()
                 && !after.isMoving()
                 && (before == null
                         || (before.equalsIgnoringKeys(after) && before.keys().equals(after.keys())));

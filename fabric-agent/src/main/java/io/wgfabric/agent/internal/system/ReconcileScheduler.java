@@ -1,6 +1,5 @@
-package io.wgfabric.agent.internal;
+package io.wgfabric.agent.internal.system;
 
-import io.wgfabric.agent.internal.system.AgentClock;
 import java.time.Duration;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
@@ -10,11 +9,11 @@ import java.util.concurrent.locks.ReentrantLock;
  * less often on an overloaded host. Confined to the reconcile thread, except for {@link #wake} and
  * {@link #wakeSoon}.
  */
-final class ReconcileScheduler {
+public final class ReconcileScheduler {
     /** The default interval between periodic reconcile passes. */
-    static final Duration RESYNC_INTERVAL = Duration.ofSeconds(5);
+    public static final Duration RESYNC_INTERVAL = Duration.ofSeconds(5);
 
-    static final Duration RETRY_DELAY = Duration.ofSeconds(1);
+    public static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
     // The bounds of the delay between passes while interface changes are pending.
     private static final Duration MIN_POLL_DELAY = Duration.ofMillis(60);
@@ -37,13 +36,13 @@ final class ReconcileScheduler {
     private long passStartNanos;
     private boolean urgent;
 
-    ReconcileScheduler(AgentClock clock) {
+    public ReconcileScheduler(AgentClock clock) {
         this.clock = clock;
         passStartNanos = clock.nanoTime();
     }
 
     /** Triggers a reconcile pass immediately. */
-    void wake() {
+    public void wake() {
         lock.lock();
         try {
             pending = true;
@@ -54,7 +53,7 @@ final class ReconcileScheduler {
     }
 
     /** Schedules a reconcile pass to run within one second, unless passes are slow. A burst causes one pass. */
-    void wakeSoon() {
+    public void wakeSoon() {
         lock.lock();
         try {
             pendingSoon = true;
@@ -64,22 +63,22 @@ final class ReconcileScheduler {
         }
     }
 
-    void startPass() {
+    public void startPass() {
         passStartNanos = clock.nanoTime();
         urgent = false;
     }
 
     /** Shortens the pause before the next reconciliation. Call it when other nodes are waiting for this one. */
-    void markUrgent() {
+    public void markUrgent() {
         urgent = true;
     }
 
-    void resetBackoff() {
+    public void resetBackoff() {
         pollDelay = MIN_POLL_DELAY;
     }
 
     /** Returns the delay before the next reconcile pass while changes are pending. It grows without progress. */
-    Duration nextPollDelay(boolean progressed) {
+    public Duration nextPollDelay(boolean progressed) {
         pollDelay = progressed ? MIN_POLL_DELAY : min(pollDelay.multipliedBy(3).dividedBy(2), MAX_POLL_DELAY);
         return pollDelay;
     }
@@ -88,7 +87,7 @@ final class ReconcileScheduler {
      * Waits until a reconcile pass is triggered or the given delay elapses. The delay is extended after slow passes. A
      * program that competes for an interface causes at most one pass per second.
      */
-    void await(Duration requested) throws InterruptedException {
+    public void await(Duration requested) throws InterruptedException {
         Duration elapsed = Duration.ofNanos(clock.nanoTime() - passStartNanos);
         Duration delay = throttle(requested, elapsed, lastPassDuration, urgent);
         Duration soonDelay = throttle(RETRY_DELAY, elapsed, lastPassDuration, urgent);
@@ -120,7 +119,7 @@ final class ReconcileScheduler {
         return requested.compareTo(minDelay) < 0 ? minDelay : requested;
     }
 
-    static Duration min(Duration a, Duration b) {
+    public static Duration min(Duration a, Duration b) {
         return a.compareTo(b) < 0 ? a : b;
     }
 }

@@ -10,17 +10,17 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests NAT traversal when the manager runs without WireGuard, so that only STUN reveals the peers' endpoints. */
+/** Tests NAT traversal when the manager runs without WireGuard, so that only its relay sees the peers' endpoints. */
 @Tag("nat")
-final class StunOnlyManagerTest extends NamespaceTestBase {
-    StunOnlyManagerTest() {
+final class ManagerWithoutTunnelTest extends NamespaceTestBase {
+    ManagerWithoutTunnelTest() {
         super(FabricCluster.of(1, 2).withRoutedNetwork().startEmpty(), "time to first ping reply");
     }
 
     @Test
     void existingPeerBehindNatConnectsToNewPeer() {
         FabricNode manager = cluster.createNode(NodeRole.MGMT);
-        manager.launch(null, "--no-tunnel", "--stun-port", "3478");
+        manager.launch(null, "--no-tunnel");
         await("the manager to become ready", () -> manager.machine().output().contains("is up."));
         NamespaceTestHost router = addHost("router");
         NatRouter.enable(router, NatRouter.Mapping.INDEPENDENT, 51_820);

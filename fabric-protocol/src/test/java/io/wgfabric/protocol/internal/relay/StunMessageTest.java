@@ -1,13 +1,13 @@
 package io.wgfabric.protocol.internal.relay;
 
-import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.net.Endpoint;
-import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -15,9 +15,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the STUN codec with the RFC 5769 test vectors and with malformed input. */
-class StunCodecTest {
+class StunMessageTest {
     private static final Endpoint V4 = Endpoint.parse("192.0.2.1:32853");
     private static final Endpoint V6 = Endpoint.parse("[2001:db8:1234:5678:11:2233:4455:6677]:32853");
+    private static final Bytes KEY = Bytes.sha256();
     private static final Bytes TRANSACTION = Bytes.parseHex("b7e7a701bc34d686fa87dfae");
 
     /** The sample STUN request from RFC 5769 section 2.1, with the comprehension-required attribute PRIORITY. */
@@ -50,20 +51,18 @@ class StunCodecTest {
             + "0014000b6578616d706c652e6f726700"
             + "00080014f67024656dd64a3e02b8e0712e85c9a28ca89666");
 
+    private static Optional<Endpoint> mappedAddress(byte[] datagram) {
+        return StunMessage.parse(datagram).flatMap(StunMessage::mappedAddress);
+    }
+
     private static byte[] hex(String text) {
         return HexFormat.of().parseHex(text.replace(" ", ""));
     }
 
     @Test
     void parsesSampleResponses() {
-        assertEquals(Optional.of(V4), StunCodec.mappedAddress(RESPONSE_V4, TRANSACTION));
-        assertEquals(Optional.of(V6), StunCodec.mappedAddress(RESPONSE_V6, TRANSACTION));
-    }
-
-    @Test
-    void ignoresResponseToOtherTransaction() {
-        assertEquals(
-                Optional.empty(), StunCodec.mappedAddress(RESPONSE_V4, Bytes.parseHex("b7e7a701bc34d686fa87dfaf")));
+        assertEquals(Optional.of(V4), mappedAddress(RESPONSE_V4));
+        assertEquals(Optional.of(V6), mappedAddress(RESPONSE_V6));
     }
 
     @Test
@@ -76,51 +75,27 @@ class StunCodecTest {
             }
             byte[] altered = RESPONSE_V6.clone();
             altered[bit / 8] ^= (byte) (1 << bit % 8);
-            assertEquals(Optional.empty(), StunCodec.mappedAddress(altered, TRANSACTION), "flipped bit " + bit);
+            assertEquals(Optional.empty(), mappedAddress(altered), "flipped bit " + bit);
         }
     }
 
     @Test
-    void sampleRequestGetsUnknownAttributeError() {
-        byte[] response = StunCodec.respond(REQUEST, V4).orElseThrow();
-
-        byte[] withoutChecksum = Arrays.copyOf(response, response.length - 4);
-        assertArrayEquals(
-                hex("011100182112a442b7e7a701bc34d686fa87dfae" + "0009000400000414" + "000a000200240000" + "80280004"),
-                withoutChecksum);
-        assertTrue(response.length <= REQUEST.length);
+    void parsesSampleRequest() {
+        StunMessage request = StunMessage.parse(REQUEST).orElseThrow();
+        assertEquals(StunMessage.REQUEST, request.type());
+        assertEquals(TRANSACTION, request.transaction());
+        assertEquals("evtj:h6vY", request.username());
     }
 
     @Test
-    void ignoresCredentialsInRequest() {
-        byte[] response = StunCodec.respond(LONG_TERM_REQUEST, V6).orElseThrow();
-
-        assertEquals(Optional.of(V6), StunCodec.mappedAddress(response, Bytes.parseHex("78ad3433c6ad72c029da412e")));
-        assertEquals(44, response.length, "the response must have no fingerprint if the request has none");
-    }
-
-    /**
-     * Verifies that a request without attributes gets a response. Most STUN clients send such requests, including
-     * {@code turnutils_stunclient}.
-     */
-    @Test
-    void respondsToHeaderOnlyRequest() {
-        byte[] bare = hex("000100002112a442b7e7a701bc34d686fa87dfae");
-
-        assertArrayEquals(
-                hex("0101000c2112a442b7e7a701bc34d686fa87dfae" + "002000080001a147e112a643"),
-                StunCodec.respond(bare, V4).orElseThrow());
-    }
-
-    @Test
-    void responseIsNoLargerThanClientRequest() {
-        byte[] request = StunCodec.request(TRANSACTION);
-        for (Endpoint from : new Endpoint[] {V4, V6}) {
-            byte[] response = StunCodec.respond(request, from).orElseThrow();
-            assertTrue(
-                    response.length <= request.length,
-                    "response has " + response.length + " bytes, request has " + request.length);
-            assertEquals(Optional.of(from), StunCodec.mappedAddress(response, TRANSACTION));
+    void signedResponseSurvivesRoundTrip() {
+        for (Endpoint from : List.of(V4, V6)) {
+            byte[] response = StunMessage.builder(StunMessage.SUCCESS, TRANSACTION)
+                    .mappedAddress(from)
+                    .sign(KEY);
+            assertEquals(Optional.of(from), mappedAddress(response));
+            assertTrue(StunMessage.parse(response).orElseThrow().isSignedWith(KEY));
+            assertFalse(StunMessage.parse(response).orElseThrow().isSignedWith(TRANSACTION));
         }
     }
 
@@ -133,27 +108,25 @@ class StunCodecTest {
                 "000100002112a443b7e7a701bc34d686fa87dfae", // no magic cookie (RFC 3489)
                 "000100042112a442b7e7a701bc34d686fa87dfae", // message length exceeds the datagram
                 "000100042112a442b7e7a701bc34d686fa87dfae80220004", // attribute length exceeds the datagram
-                "001100002112a442b7e7a701bc34d686fa87dfae", // Binding indication
-                "000300002112a442b7e7a701bc34d686fa87dfae", // TURN Allocate request
-                "0101000c2112a442b7e7a701bc34d686fa87dfae002000080001a147e112a643", // Binding response
                 "800100002112a442b7e7a701bc34d686fa87dfae"
             })
-    void ignoresAnythingButBindingRequests(String datagram) {
-        assertEquals(Optional.empty(), StunCodec.respond(hex(datagram), V4));
+    void rejectsMalformedMessage(String datagram) {
+        assertEquals(Optional.empty(), StunMessage.parse(hex(datagram)));
     }
 
     @Test
-    void responseSizeIsBoundedForFuzzedRequests() {
+    void fuzzedMessageNeitherThrowsNorVerifies() {
         Random random = new Random(1);
-        byte[][] seeds = {REQUEST, LONG_TERM_REQUEST, RESPONSE_V4, StunCodec.request(TRANSACTION)};
+        byte[][] seeds = {REQUEST, LONG_TERM_REQUEST, RESPONSE_V4};
         for (int round = 0; round < 200_000; round++) {
             byte[] seed = seeds[random.nextInt(seeds.length)].clone();
             for (int i = random.nextInt(4); i >= 0; i--) {
                 seed[random.nextInt(seed.length)] = (byte) random.nextInt();
             }
-            Optional<byte[]> response = StunCodec.respond(seed, V6);
-            assertTrue(response.map(bytes -> bytes.length).orElse(0) <= 52);
-            var unused = StunCodec.mappedAddress(seed, TRANSACTION);
+            assertFalse(StunMessage.parse(seed)
+                    .filter(message -> message.isSignedWith(KEY))
+                    .isPresent());
+            var unused = mappedAddress(seed);
         }
     }
 }

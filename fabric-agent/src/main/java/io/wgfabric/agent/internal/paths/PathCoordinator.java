@@ -1,0 +1,318 @@
+package io.wgfabric.agent.internal.paths;
+
+import io.wgfabric.agent.internal.host.HostNetwork;
+import io.wgfabric.agent.internal.relay.RelayAddress;
+import io.wgfabric.agent.internal.relay.RelayStatus;
+import io.wgfabric.agent.internal.system.ReconcileScheduler;
+import io.wgfabric.agent.internal.wireguard.WireGuardChange;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.protocol.internal.client.ControlPlaneClient;
+import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Connects path selection to the rest of the agent. It runs the connections on this node's current ports, turns
+ * their changes into reconcile passes, and stores the {@link PathReport}. Confined to the reconcile thread unless a
+ * method states otherwise.
+ */
+public final class PathCoordinator implements PeerConnectionManager.Listener {
+    private static final Logger LOGGER = System.getLogger(PathCoordinator.class.getName());
+
+    /** The interval between reads of WireGuard's counters while a path is in doubt. */
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+
+    private final NodeId self;
+    private final PathReport.Store settings;
+    private final ControlPlaneClient client;
+    private final HostNetwork host;
+    private final ReconcileScheduler scheduler;
+    private final @Nullable String localManager;
+    private final SessionHistory sessions;
+    private final HubMonitor hubs;
+    private final ActiveConnections active = new ActiveConnections();
+    private final Set<NodeId> changed = ConcurrentHashMap.newKeySet();
+
+    private final AtomicBoolean relayChanged = new AtomicBoolean();
+    private volatile Runnable fullPass = () -> {};
+    private volatile Runnable relayListener = () -> {};
+    private volatile @Nullable PeerConnectionManager connections;
+    private volatile boolean isRotating;
+
+    /** The report in the data directory; null if there is none. */
+    private @Nullable PathReport stored;
+
+    /** Null until the first selection, and while the interfaces are down. */
+    private @Nullable PathSelector selector;
+
+    private String portSharingError = "";
+
+    /** @param localManager the {@code HOST:PORT} of the manager in this process, or null */
+    public PathCoordinator(
+            NodeId self,
+            PathReport.Store settings,
+            ControlPlaneClient client,
+            HostNetwork host,
+            ReconcileScheduler scheduler,
+            @Nullable String localManager) {
+        this.self = self;
+        this.settings = settings;
+        this.client = client;
+        this.host = host;
+        this.scheduler = scheduler;
+        this.localManager = localManager;
+        stored = settings.pathReport().orElse(null);
+        sessions = new SessionHistory(stored == null ? List.of() : stored.sessions());
+        hubs = new HubMonitor(host::ping, () -> fullPass.run());
+    }
+
+    /** Sets the action that requests a full reconcile pass. */
+    public void onFullPassNeeded(Runnable action) {
+        fullPass = action;
+    }
+
+    /** Sets the listener that runs, on any thread, when {@link #reflexiveEndpoints} may have changed. */
+    public void onRelayChange(Runnable listener) {
+        relayListener = listener;
+    }
+
+    /** Selects the path to every peer. It must precede the other selections, and follow {@link #suspend}. */
+    public void selectAll(PathInput input) throws IOException {
+        PeerConnectionManager manager = connectionsOn(input.self().endpoints());
+        sharePorts(manager);
+        manager.configure(input.self().endpoints(), relays(input.netmap()));
+        if (selector == null) {
+            selector = new PathSelector(manager, active, sessions);
+        }
+        selector.selectAll(input);
+        var unused = hubs.update(input.netmap(), input.self(), active);
+    }
+
+    /**
+     * Selects the paths to some nodes, and leaves the others unchanged.
+     *
+     * @param departed the nodes that have left the netmap
+     * @return whether the result affects more than the WireGuard entries of leaf peers
+     */
+    public boolean select(PathInput input, List<Member> members, Set<NodeId> departed) throws IOException {
+        PathSelector paths = Objects.requireNonNull(selector);
+        if (!departed.isEmpty()) {
+            paths.retain(peer -> !departed.contains(peer));
+        }
+        boolean affectsOthers = paths.select(input, members);
+        boolean hubChanged = hubs.update(input.netmap(), input.self(), active);
+        return affectsOthers || hubChanged;
+    }
+
+    private PeerConnectionManager connectionsOn(NodeEndpoints ports) throws IOException {
+        PeerConnectionManager manager = connections;
+        if (manager == null || !manager.serves(ports)) {
+            // Every path, NAT mapping and relay session belongs to the old ports.
+            suspend();
+            ifConnected(PeerConnectionManager::close);
+            connections = null;
+            manager = PeerConnectionManager.start(self, ports, host.portSharing(), client, this);
+            connections = manager;
+        }
+        return manager;
+    }
+
+    /** A failure does not end the pass, because removed peers must still lose their access. */
+    private void sharePorts(PeerConnectionManager manager) {
+        String cause = host.sharePorts(manager.sharedPorts());
+        String error = cause.isEmpty() ? "" : "the agent cannot receive connectivity checks: " + cause;
+        if (!error.isEmpty() && !error.equals(portSharingError)) {
+            LOGGER.log(Level.ERROR, "Cannot connect to peers; {0}", error);
+        }
+        portSharingError = error;
+    }
+
+    /** Returns why the agent cannot use WireGuard's ports, or an empty string if it can. */
+    public String portSharingError() {
+        return portSharingError;
+    }
+
+    private List<RelayAddress> relays(Netmap netmap) {
+        List<RelayAddress> relays = new ArrayList<>();
+        for (Member manager : netmap.members()) {
+            if (localManager != null && manager.id().equals(self)) {
+                relays.add(RelayAddress.local(self, localManager));
+            } else if (manager.api() != null) {
+                relays.add(RelayAddress.of(
+                        manager.id(), manager.api(), manager.endpoints().addresses()));
+            }
+        }
+        return relays;
+    }
+
+    /** Returns the path to each node to which this one has a tunnel. */
+    public Map<NodeId, PeerPath> selected() {
+        return selector == null ? Map.of() : selector.selected();
+    }
+
+    /** Returns the hub that forwards this node's traffic. Null unless this node is a spoke with a hub. */
+    public @Nullable NodeId hub() {
+        return hubs.selected();
+    }
+
+    /** Confirms that the selected paths have been applied to WireGuard. */
+    public void commit() {
+        ifConnected(PeerConnectionManager::commit);
+    }
+
+    /** Returns whether all paths stay as they are until there is traffic or the netmap changes. */
+    public boolean isIdle() {
+        return active.isEmpty() && !hubs.isPinging() && portSharingError.isEmpty();
+    }
+
+    /** Returns the delay before the next selection, if a path needs one before the next periodic pass. */
+    public Optional<Duration> nextDelay() {
+        return active.unsettled().isEmpty() ? Optional.empty() : Optional.of(POLL_INTERVAL);
+    }
+
+    /** Returns whether a peer's connection is being set up or works. */
+    public boolean isResponsive(NodeId peer) {
+        return active.state(peer)
+                .filter(state -> state.phase() != PathPhase.UNREACHABLE)
+                .isPresent();
+    }
+
+    /** Returns the changes that let WireGuard reach as many peers as possible once the agent has stopped. */
+    public List<WireGuardChange> handOver(Netmap netmap) {
+        return selector == null ? List.of() : selector.handOver(netmap);
+    }
+
+    /** Closes all connections while the interfaces are down, so that peers see this node as unreachable. */
+    public void suspend() {
+        if (selector != null) {
+            selector.retain(peer -> false);
+            selector = null;
+            ifConnected(manager -> manager.configure(NodeEndpoints.NONE, List.of()));
+        }
+    }
+
+    /** Returns the peers whose path must be selected again. */
+    public Set<NodeId> takeUnsettled(Netmap netmap) {
+        isRotating = netmap.isRotating();
+        Set<NodeId> peers = active.unsettled();
+        for (NodeId peer : List.copyOf(changed)) {
+            changed.remove(peer);
+            peers.add(peer);
+        }
+        return peers;
+    }
+
+    /** Returns the agent's own UDP ports, whose packets must bypass the overlay like WireGuard's. */
+    public Set<Integer> agentPorts() {
+        PeerConnectionManager manager = connections;
+        return manager == null ? Set.of() : Set.copyOf(manager.sharedPorts().values());
+    }
+
+    /** Stores the current report if it has changed, and returns it. */
+    public PathReport report(Instant now) {
+        PeerConnectionManager manager = selector == null ? null : connections;
+        PathReport report = new PathReport(
+                manager == null ? List.of() : agentPorts().stream().sorted().toList(),
+                manager == null ? List.of() : manager.relayStatus(),
+                active.report(),
+                sessions.usable(now));
+        if (!report.equals(stored)) {
+            try {
+                settings.savePathReport(report);
+            } catch (IOException e) {
+                LOGGER.log(Level.WARNING, "Cannot store the state of the peer connections: {0}", e.getMessage());
+            }
+            stored = report;
+        }
+        return report;
+    }
+
+    /** Stores the report if a relay's status has changed. Nothing else can change on an idle node. */
+    public void reportRelayChange(Instant now) {
+        if (relayChanged.getAndSet(false)) {
+            var unused = report(now);
+        }
+    }
+
+    public void onAddressChange() {
+        ifConnected(PeerConnectionManager::onAddressChange);
+    }
+
+    /** Shows all peers this node's endpoint. */
+    public void announce() {
+        ifConnected(PeerConnectionManager::announce);
+    }
+
+    /** Checks the relay sessions, because a manager may have failed or restarted. Thread-safe. */
+    public void verifyRelays() {
+        ifConnected(PeerConnectionManager::verifyRelays);
+    }
+
+    private void ifConnected(Consumer<PeerConnectionManager> action) {
+        PeerConnectionManager manager = connections;
+        if (manager != null) {
+            action.accept(manager);
+        }
+    }
+
+    /** Pings a node through its tunnel. Thread-safe. */
+    public boolean ping(Address address) {
+        return host.ping(address);
+    }
+
+    /** Returns whether this node should use relays, but reaches none. Thread-safe. */
+    public boolean lacksRelay() {
+        PeerConnectionManager manager = connections;
+        return manager != null && RelayStatus.allUnreachable(manager.relayStatus());
+    }
+
+    /** Returns this node's WireGuard endpoint as each relay sees it. Thread-safe. */
+    public List<Endpoint> reflexiveEndpoints() {
+        PeerConnectionManager manager = connections;
+        return manager == null
+                ? List.of()
+                : manager.relayStatus().stream()
+                        .map(RelayStatus::reflexive)
+                        .filter(Objects::nonNull)
+                        .toList();
+    }
+
+    @Override
+    public void onConnectionChange(NodeId peer, boolean urgent) {
+        changed.add(peer);
+        if (urgent || isRotating) {
+            scheduler.wake();
+        } else {
+            scheduler.wakeSoon();
+        }
+    }
+
+    @Override
+    public void onRelayChange() {
+        relayChanged.set(true);
+        scheduler.wakeSoon();
+        relayListener.run();
+    }
+
+    public void close() {
+        hubs.close();
+        ifConnected(PeerConnectionManager::close);
+    }
+}

@@ -1,0 +1,15 @@
+package io.wgfabric.agent.internal.paths;
+
+import io.wgfabric.api.net.Endpoint;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The endpoints at which WireGuard reaches a peer.
+ *
+ * @param main the endpoint on the main interface: the peer's own, or the agent's proxy. Null for a plain WireGuard node
+ *     without an address
+ * @param spare the same on the spare interface, or null if the peer needs no entry there
+ * @param migrates whether the pair takes part in a key rotation's moves between the interfaces; an idle pair does not
+ * @param keepaliveSeconds 0 to disable keepalives
+ */
+public record PeerPath(@Nullable Endpoint main, @Nullable Endpoint spare, boolean migrates, int keepaliveSeconds) {}
