@@ -43,8 +43,8 @@ public final class InfinispanExample {
 
         Cache<String, Integer> stock = caches.getCache("stock");
         stock.putIfAbsent("boxes", 42);
-        var cluster = manager.ready().join().fabric().view().cluster().orElseThrow();
-        System.out.println(name + ": " + stock.get("boxes") + " boxes in stock, manager of " + cluster.id());
+        var cluster = manager.ready().join().clusterId();
+        System.out.println(name + ": " + stock.get("boxes") + " boxes in stock, manager of " + cluster);
     }
 
     /** Connects the channel. Infinispan ignores it unless the configuration is passed in a holder. */

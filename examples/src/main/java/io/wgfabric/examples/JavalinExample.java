@@ -5,7 +5,7 @@ import io.javalin.http.Context;
 import io.javalin.http.ForbiddenResponse;
 import io.wgfabric.javalin.http.FabricPlugin;
 import io.wgfabric.manager.EmbeddedManager;
-import io.wgfabric.protocol.internal.codec.Json;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * An online shop that sells edge devices, with a manager embedded in Javalin. Edge devices and staff share one port.
@@ -25,6 +25,9 @@ import io.wgfabric.protocol.internal.codec.Json;
  * </pre>
  */
 public final class JavalinExample {
+    private static final JsonMapper JSON =
+            JsonMapper.builder().findAndAddModules().build();
+
     private JavalinExample() {}
 
     public static void main(String[] arguments) {
@@ -68,7 +71,7 @@ public final class JavalinExample {
 
     private static void listBoxes(CustomerProvisioningService shop, Context context) {
         context.contentType("application/json")
-                .result(Json.mapper().writeValueAsString(shop.boxes(context.pathParam("customer"))));
+                .result(JSON.writeValueAsString(shop.boxes(context.pathParam("customer"))));
     }
 
     private static void reportFailure(RuntimeException failure, Context context) {

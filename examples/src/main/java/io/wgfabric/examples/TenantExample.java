@@ -27,7 +27,7 @@ public final class TenantExample {
             var node = new TestPeer("box-1").join(fabric, text);
             var mapper = JsonMapper.builder().findAndAddModules().build();
             System.out.println(mapper.writeValueAsString(node.addresses()));
-            var batch = fabric.fabric().changesAfter(AuditLogCursor.START).join();
+            var batch = fabric.audit().changesAfter(AuditLogCursor.START).join();
             batch.events().forEach(event -> System.out.println(event.getClass().getSimpleName()));
         }
     }

@@ -2,7 +2,7 @@ package io.wgfabric.examples;
 
 import io.javalin.Javalin;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
-import io.wgfabric.core.internal.replica.FabricStateReplica;
+import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
 import io.wgfabric.javalin.http.FabricPlugin;
 import io.wgfabric.manager.EmbeddedManager;
 import java.io.IOException;
@@ -61,7 +61,7 @@ final class InfinispanNode implements AutoCloseable {
     }
 
     RaftMemberStatus raftStatus() {
-        return ((FabricStateReplica) manager().fabric().fabric()).log().status();
+        return ((DefaultEmbeddedFabric) manager().fabric()).fabric().log().status();
     }
 
     /** Creates a channel with Infinispan's default stack, but on ephemeral ports and with discovery inside the JVM. */

@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.api.node.NodeSummary;
 import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.NodeConfig;
 import io.wgfabric.simulation.machine.TestFileUtils;
@@ -38,8 +38,8 @@ final class WgQuickConfigTest {
     void nodesReachEachOtherWithKeysThatNeverLeftThem() {
         NamespaceTestHost one = network.add("one", "10.77.0.1");
         NamespaceTestHost two = network.add("two", "10.77.0.2");
-        Node first = join(one);
-        Node second = join(two);
+        NodeSummary first = join(one);
+        NodeSummary second = join(two);
         new TestPeer("no-endpoint").join(fabric);
         Address target = second.addresses().get(0);
         assertFalse(one.reaches(target));
@@ -50,15 +50,15 @@ final class WgQuickConfigTest {
         one.awaitPing(target);
         assertTrue(one.reaches(second.addresses().toArray(Address[]::new)));
         assertTrue(two.reaches(first.addresses().toArray(Address[]::new)));
-        assertEquals(first.keys().main().toString(), one.sh("wg show one public-key"));
+        assertEquals(first.publicKey().toString(), one.sh("wg show one public-key"));
     }
 
-    private Node join(NamespaceTestHost host) {
+    private NodeSummary join(NamespaceTestHost host) {
         PublicKey key = PublicKey.parse(host.sh("umask 077; wg genkey | tee $1 | wg pubkey", KEY_FILE));
         return new TestPeer(host.name(), host.address(), key).join(fabric);
     }
 
-    private void up(NamespaceTestHost host, Node node) {
+    private void up(NamespaceTestHost host, NodeSummary node) {
         NodeConfig config =
                 fabric.configs().get(node.id()).toCompletableFuture().join();
         Path file = TestFileUtils.write(network.directory().resolve(host + ".conf"), config.toWgQuick(KEY_FILE));

@@ -25,8 +25,6 @@ public enum ApiProblemType {
     NO_MAJORITY,
     /** The request may have taken effect; retry it with the same request ID. */
     OUTCOME_UNKNOWN,
-    /** The request was rejected because it would leave too few managers for a Raft quorum. */
-    QUORUM_AT_RISK,
     NOT_FOUND,
     METHOD_NOT_ALLOWED,
     TOO_SLOW,

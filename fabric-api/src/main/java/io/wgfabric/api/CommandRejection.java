@@ -42,6 +42,7 @@ public record CommandRejection(Reason reason, Message detail) {
         NODE_EXISTS("node-exists", Category.CONFLICT),
         NODE_WRONG_STATE("node-wrong-state", Category.CONFLICT),
         LAST_MANAGER("last-manager", Category.CONFLICT),
+        QUORUM_AT_RISK("quorum-at-risk", Category.CONFLICT),
         ROTATION_WRONG_PHASE("rotation-wrong-phase", Category.CONFLICT),
         /** A manager runs an outdated software version. Upgrade it to support the command or join the cluster. */
         LEVEL_TOO_LOW("level-too-low", Category.CONFLICT),

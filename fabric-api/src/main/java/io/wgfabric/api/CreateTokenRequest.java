@@ -17,15 +17,15 @@ import org.jspecify.annotations.Nullable;
  * <p>Applications pass them directly or as the body of {@code POST /v1/tokens}.
  *
  * @param role the role of the nodes that join; only an admin or a manager can admit managers
- * @param ttlSeconds the token's lifetime, at most {@link ClusterLimits#MAX_TOKEN_TTL}; defaults to one hour
+ * @param ttlSeconds the token's lifetime, at most 366 days; defaults to one hour
  * @param uses the maximum number of joins, or 0 for unlimited; defaults to 1
- * @param tags at most {@link ClusterLimits#MAX_TAGS} tags that each joining node gets
+ * @param tags at most {@value ClusterLimits#MAX_TAGS} tags that each joining node gets
  * @param address a fixed overlay address for the single node that joins; null to allocate one from the pools
  * @param ephemeral whether joining nodes are removed automatically after they go offline
  * @param notBefore when the token becomes valid, in ISO 8601; defaults to now
  * @param needsApproval whether joining nodes await an operator's approval
  * @param graceSeconds how long ephemeral nodes may be offline before they are removed; defaults to
- *     {@link ClusterLimits#DEFAULT_EPHEMERAL_GRACE}
+ *     5 minutes
  * @param name the name that the joining node gets, whatever name it asks for; null to let the node choose
  */
 public record CreateTokenRequest(
@@ -73,7 +73,7 @@ public record CreateTokenRequest(
                 role, ttlSeconds, uses, allTags, address, ephemeral, notBefore, needsApproval, graceSeconds, name);
     }
 
-    /** Builds a join token request. Values are validated against {@link ClusterLimits} when the token is issued. */
+    /** Builds a join token request. Values are validated when the token is issued. */
     public static final class Builder {
         private NodeRole role = NodeRole.PEER;
         private @Nullable Long ttlSeconds;

@@ -1,5 +1,6 @@
 package io.wgfabric.api;
 
+import io.wgfabric.api.internal.ClusterLimits;
 import java.util.List;
 
 /**
@@ -7,7 +8,7 @@ import java.util.List;
  *
  * @param events the events in commit order; empty if no command in the batch affected a token or node
  * @param next the cursor to pass to the next call
- * @param missed whether events were lost because the cursor is more than {@code ClusterLimits.MAX_AUDIT_ENTRIES}
+ * @param missed whether events were lost because the cursor is more than {@value ClusterLimits#MAX_AUDIT_ENTRIES}
  *     entries old or predates a recovery. If so, {@code events} is empty: resynchronize from {@code Membership.list} and
  *     continue from {@code next}
  */

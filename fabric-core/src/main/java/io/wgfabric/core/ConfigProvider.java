@@ -32,7 +32,7 @@ public interface ConfigProvider {
      * <p>Calls to one listener never overlap, and their versions never decrease. A listener may block; it then skips to
      * the latest configuration. All watches share 16 threads, so that many blocked listeners delay the others.
      *
-     * <p>Errors are reported by {@link ConfigWatch#ended}, including {@code LIMIT_REACHED} if {@link
+     * <p>Errors are reported by {@link ConfigWatch#ended}, including {@code LIMIT_REACHED} if {@value
      * ClusterLimits#MAX_NODES} watches are already open.
      */
     ConfigWatch watch(NodeId node, Consumer<? super NodeConfig> listener);

@@ -1,8 +1,8 @@
 package io.wgfabric.core;
 
+import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.security.Authorizer;
-import io.wgfabric.core.internal.command.Fabric;
 import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
 import java.time.InstantSource;
 import java.util.List;
@@ -11,13 +11,13 @@ import java.util.List;
  * The entry point for managing a cluster from within an application, without HTTP or root privileges. It provides join
  * tokens, addresses, node configurations, membership and the audit log. Thread-safe.
  *
- * <p>{@link #tokens}, {@link #ipam} and {@link #configs} follow the same conventions:
+ * <p>Get an instance from an {@code EmbeddedManager}, or from {@link #inMemory}. Its APIs follow the same conventions:
  *
  * <ul>
  *   <li>A change takes an actor and a request ID, and must pass the {@linkplain #setAuthorizer authorizer}. A retry
  *       with the same actor and request ID takes effect at most once.
  *   <li>A read that returns a stage is linearizable: it needs a quorum and reflects every change acknowledged before
- *       the call. Reads are not passed to the authorizer. For local reads without a quorum, use {@link Fabric#view}.
+ *       the call. Reads are not passed to the authorizer.
  *   <li>A stage fails with {@link io.wgfabric.api.CommandRejectedException} if the request is rejected, and with {@link
  *       io.wgfabric.api.UnavailableException} if there is no quorum, the fabric is closed or its replica has halted.
  *       Handlers attached directly to the stage receive that exception unwrapped.
@@ -35,9 +35,6 @@ public interface EmbeddedFabric extends AutoCloseable {
     static EmbeddedFabric inMemory(List<Prefix> pools, InstantSource clock) {
         return DefaultEmbeddedFabric.inMemory(pools, clock);
     }
-
-    /** Returns the API for submitting commands, reading the cluster state and watching for changes. */
-    Fabric fabric();
 
     /**
      * Returns the named tenant, an isolated group of peers. The tenant is created when its first token is issued.
@@ -58,6 +55,19 @@ public interface EmbeddedFabric extends AutoCloseable {
     /** Returns the API for the signed configurations of nodes. */
     ConfigProvider configs();
 
+    /** Returns the API for nodes: approval, quarantine, tags and removal. */
+    Membership nodes();
+
+    /** Returns the API for the access policy. */
+    PolicyStore policy();
+
+    /** Returns the audit log and its feed of changes. */
+    AuditLog audit();
+
+    /** Returns the ID of the cluster, which never changes. */
+    ClusterId clusterId();
+
+    /** Stops the replica. Close only an in-memory instance; a manager closes its own. */
     @Override
     void close();
 }

@@ -8,7 +8,6 @@ import io.wgfabric.api.net.AddressStatus;
 import io.wgfabric.api.net.PoolUsage;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.internal.command.Command;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
@@ -24,14 +23,15 @@ public interface Ipam {
     CompletionStage<List<PoolUsage>> pools();
 
     /**
-     * Adds an address pool; see {@link Command.AddPool} for the allowed prefixes. Rejected with {@code INVALID} if the
+     * Adds an address pool: a private IPv4 prefix (/8 to /30), or a prefix within {@code fd00::/8} (/48 to /120).
+     * Rejected with {@code INVALID} if the
      * prefix is not allowed or overlaps a pool, {@code ADDRESS_TAKEN} if it overlaps a subnet route, and {@code
-     * LIMIT_REACHED} beyond {@link ClusterLimits#MAX_POOLS}.
+     * LIMIT_REACHED} beyond {@value ClusterLimits#MAX_POOLS}.
      */
     CompletionStage<PoolUsage> addPool(Actor actor, RequestId request, Prefix pool);
 
     /**
-     * Removes an {@linkplain Command.RemovePool unused} address pool, and returns the remaining ones. Rejected with
+     * Removes a pool with no leased, reserved or held address, and returns the remaining ones. Rejected with
      * {@code ADDRESS_UNKNOWN} if there is no such pool, {@code ADDRESS_TAKEN} if it is in use, and {@code INVALID} if
      * it is the last one.
      */
@@ -50,8 +50,8 @@ public interface Ipam {
      * Reserves an address for the node that joins with the given name. A node that has already joined keeps its current
      * address. Rejected with {@code INVALID} if no pool can allocate the address, {@code ADDRESS_TAKEN} if another node
      * or a token holds it or the name already has a reservation in this address family, and {@code LIMIT_REACHED} beyond
-     * {@link ClusterLimits#MAX_RESERVATIONS}. Rejected with {@code NODE_WRONG_STATE} if a node chose the name for itself
-     * and is not {@link Command.ApproveNode approved}. A new node needs approval or a token for that name.
+     * {@value ClusterLimits#MAX_RESERVATIONS}. Rejected with {@code NODE_WRONG_STATE} if a node chose the name for itself
+     * and is not {@linkplain Membership#approve approved}. A new node needs approval or a token for that name.
      */
     CompletionStage<AddressStatus> reserve(Actor actor, RequestId request, Address address, NodeName name);
 

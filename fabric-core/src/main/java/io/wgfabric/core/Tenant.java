@@ -3,7 +3,7 @@ package io.wgfabric.core;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.internal.ClusterLimits;
-import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.node.NodeSummary;
 import io.wgfabric.api.security.Actor;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -13,7 +13,7 @@ import java.util.concurrent.CompletionStage;
  *
  * <p>Issuing a tenant's first token switches the cluster to the hub-and-spoke topology and adds a rule to the access
  * policy; from then on, traffic that no rule allows is denied. A cluster therefore has at most
- * {@link ClusterLimits#MAX_POLICY_RULES} tenants.
+ * {@value ClusterLimits#MAX_POLICY_RULES} tenants.
  */
 public interface Tenant {
     /**
@@ -31,5 +31,5 @@ public interface Tenant {
     CompletionStage<TokenIssuer.IssuedToken> issue(Actor actor, RequestId request, CreateTokenRequest spec);
 
     /** Returns this tenant's nodes from the local replica, sorted by ID. */
-    List<Node> nodes();
+    List<NodeSummary> nodes();
 }

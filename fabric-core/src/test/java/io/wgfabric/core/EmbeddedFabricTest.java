@@ -326,7 +326,7 @@ class EmbeddedFabricTest {
     }
 
     private ReplicatedLog log() {
-        return ((FabricStateReplica) fabric.fabric()).log();
+        return fabric.fabric().log();
     }
 
     private KeyRotation.Phase phase(JoinResponse node) {

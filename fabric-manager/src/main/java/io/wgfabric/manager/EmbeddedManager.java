@@ -7,11 +7,9 @@ import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.security.Authorizer;
 import io.wgfabric.core.EmbeddedFabric;
-import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
 import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.http.RestResponse;
-import io.wgfabric.manager.internal.rest.RestApiDependencies;
 import io.wgfabric.manager.internal.rest.RestService;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetails;
 import io.wgfabric.manager.internal.server.ClusterDiscovery;
@@ -357,9 +355,7 @@ public final class EmbeddedManager implements AutoCloseable {
                 X509ExtendedKeyManager keyManager,
                 X509ExtendedTrustManager trust,
                 ServerSettings unused) {
-            RestApiDependencies context = restService.context();
-            EmbeddedFabric embedded = new DefaultEmbeddedFabric(
-                    context.fabric(), context.keyring(), context.netmaps(), context.rejections(), context.admission());
+            EmbeddedFabric embedded = restService.context().api();
             if (authorizer != null) {
                 embedded.setAuthorizer(authorizer);
             }

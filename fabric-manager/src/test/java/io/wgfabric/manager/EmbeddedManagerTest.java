@@ -12,6 +12,7 @@ import io.wgfabric.api.ChangeEvent;
 import io.wgfabric.api.UnavailableException;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
 import io.wgfabric.manager.EmbeddedManager.Phase;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.crypto.Certificates;
@@ -54,7 +55,7 @@ class EmbeddedManagerTest extends EmbeddedManagerTestBase {
         ClusterId cluster = clusterOf(first);
         assertEquals(List.of(cluster, cluster), List.of(clusterOf(second), clusterOf(third)));
         AuditLogCursor cursor = second.fabric()
-                .fabric()
+                .audit()
                 .changesAfter(AuditLogCursor.START)
                 .join()
                 .next();
@@ -72,9 +73,15 @@ class EmbeddedManagerTest extends EmbeddedManagerTestBase {
         second = start(2);
         assertEquals(
                 List.of(cluster, cluster, cluster), List.of(clusterOf(first), clusterOf(second), clusterOf(third)));
-        assertEquals(3, first.fabric().fabric().view().managers().size());
+        assertEquals(
+                3,
+                ((DefaultEmbeddedFabric) first.fabric())
+                        .fabric()
+                        .view()
+                        .managers()
+                        .size());
         List<ChangeEvent> events =
-                first.fabric().fabric().changesAfter(cursor).join().events();
+                first.fabric().audit().changesAfter(cursor).join().events();
         assertEquals(
                 1,
                 events.stream()
@@ -110,7 +117,11 @@ class EmbeddedManagerTest extends EmbeddedManagerTestBase {
         EmbeddedManager manager = start(member(1, "disk", allMembers.subList(0, 1), SECRET)
                 .certificate(new ReloadableKeyManager(
                         keyPair.getPrivate(), applicationCertificate, TrustBundle.of(applicationCertificate))));
-        Cluster cluster = manager.ready().join().fabric().view().cluster().orElseThrow();
+        Cluster cluster = ((DefaultEmbeddedFabric) manager.ready().join())
+                .fabric()
+                .view()
+                .cluster()
+                .orElseThrow();
         ClusterTrustManager trust = new ClusterTrustManager(
                 Certificates.decode(cluster.caCertificate()), cluster.id(), any -> true, InstantSource.system());
         KeyStore store = KeyStore.getInstance("PKCS12");

@@ -76,6 +76,6 @@ abstract class EmbeddedManagerTestBase {
     }
 
     static ClusterId clusterOf(EmbeddedManager manager) {
-        return awaitReady(manager).fabric().view().cluster().orElseThrow().id();
+        return awaitReady(manager).clusterId();
     }
 }

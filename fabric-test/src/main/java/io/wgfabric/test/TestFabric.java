@@ -7,7 +7,6 @@ import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.EmbeddedFabric;
-import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
 import io.wgfabric.manager.internal.rest.routing.StrictYamlParser;
 import io.wgfabric.peer.FabricPeer;
@@ -25,6 +24,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -105,13 +106,19 @@ public final class TestFabric implements Closeable {
     /** Replaces the access policy with the content of a policy file, in YAML or JSON. */
     public void setPolicy(String policy) throws IOException {
         var document = StrictYamlParser.parse(policy.getBytes(StandardCharsets.UTF_8), "policy", "rules");
-        submit(new Command.SetPolicy(Json.mapper().treeToValue(document, AccessPolicy.class)));
+        AccessPolicy parsed = Json.mapper().treeToValue(document, AccessPolicy.class);
+        apply((actor, request) -> manager().policy().set(actor, request, parsed, false));
     }
 
-    /** Executes any command, such as {@link Command.RemoveNode}. A key rotation continues in the background. */
-    public void submit(Command command) throws IOException {
-        TestPeer.await(manager().fabric().submit(ACTOR, newRequestId(), command))
-                .orThrow();
+    /**
+     * Makes a change through {@link #manager}, and waits until all peers have applied it.
+     *
+     * <pre>{@code
+     * fabric.apply((actor, request) -> fabric.manager().nodes().approve(actor, request, web.id()));
+     * }</pre>
+     */
+    public void apply(BiFunction<Actor, RequestId, CompletionStage<?>> change) throws IOException {
+        TestPeer.await(change.apply(ACTOR, newRequestId()));
         awaitApplied();
     }
 
@@ -145,12 +152,11 @@ public final class TestFabric implements Closeable {
     }
 
     private boolean isUpToDate(FabricPeer peer) {
-        Optional<Node> node = manager().fabric().view().node(peer.id());
+        var local = (DefaultEmbeddedFabric) manager();
+        Optional<Node> node = local.fabric().view().node(peer.id());
         boolean isUp = peer.trafficProblem().isEmpty();
         return node.filter(Node::isActive).isPresent()
-                ? isUp
-                        && !peer.appliedRevision()
-                                .isBefore(((DefaultEmbeddedFabric) manager()).publishedRevision(peer.id()))
+                ? isUp && !peer.appliedRevision().isBefore(local.publishedRevision(peer.id()))
                 : node.isPresent() && !isUp;
     }
 

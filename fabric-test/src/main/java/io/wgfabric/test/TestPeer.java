@@ -2,21 +2,21 @@ package io.wgfabric.test;
 
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.api.node.NodeSummary;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
 import io.wgfabric.protocol.internal.crypto.Certificates;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
 import io.wgfabric.protocol.internal.wire.JoinRequest;
+import io.wgfabric.protocol.internal.wire.JoinResponse;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.UUID;
@@ -61,21 +61,16 @@ public final class TestPeer {
         return PublicKey.of(bytes);
     }
 
-    /** Returns this peer's join request, for applications that deliver it over their own transport. */
-    public JoinRequest request(String token) {
-        return new JoinRequest(request, token, NodeRole.PEER, name, keys, endpoints, null, certificateRequest);
-    }
-
     /**
      * Joins the cluster and returns the new node.
      *
      * @throws io.wgfabric.api.CommandRejectedException if the join is rejected
      */
-    public Node join(EmbeddedFabric fabric, String token) {
-        NodeId id = await(((DefaultEmbeddedFabric) fabric).admission().join(request(token), "192.0.2.1"))
-                .node()
-                .id();
-        return fabric.fabric().view().node(id).orElseThrow();
+    public NodeSummary join(EmbeddedFabric fabric, String token) {
+        var join = new JoinRequest(request, token, NodeRole.PEER, name, keys, endpoints, null, certificateRequest);
+        JoinResponse response =
+                await(((DefaultEmbeddedFabric) fabric).admission().join(join, "192.0.2.1"));
+        return await(fabric.nodes().find(response.node().id())).orElseThrow();
     }
 
     /**
@@ -83,7 +78,7 @@ public final class TestPeer {
      *
      * @throws io.wgfabric.api.CommandRejectedException if the token request or the join is rejected
      */
-    public Node join(EmbeddedFabric fabric) {
+    public NodeSummary join(EmbeddedFabric fabric) {
         CreateTokenRequest spec = CreateTokenRequest.builder().name(name).build();
         return join(
                 fabric,

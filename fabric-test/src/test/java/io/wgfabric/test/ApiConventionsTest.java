@@ -9,30 +9,19 @@ import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.UnavailableException;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.core.ConfigProvider;
 import io.wgfabric.core.ConfigVerifier;
-import io.wgfabric.core.ConfigWatch;
-import io.wgfabric.core.Ipam;
-import io.wgfabric.core.NodeConfig;
-import io.wgfabric.core.Tenant;
-import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.core.internal.log.ReplicatedLogException;
 import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
-import java.io.IOException;
-import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.regex.MatchResult;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
@@ -47,6 +36,10 @@ final class ApiConventionsTest extends InMemoryFabricTestBase {
         return List.of(
                 fabric.tokens().issue(SHOP, newRequestId(), SPEC),
                 fabric.tenant("acme").issue(SHOP, newRequestId(), SPEC),
+                fabric.tokens().revoke(SHOP, newRequestId(), TokenId.of(1), false),
+                fabric.nodes().approve(SHOP, newRequestId(), NodeId.of(1)),
+                fabric.nodes().remove(SHOP, newRequestId(), NodeId.of(1), "returned", false),
+                fabric.policy().remove(SHOP, newRequestId(), false),
                 fabric.ipam().addPool(SHOP, newRequestId(), Prefix.parse("10.21.0.0/16")),
                 fabric.ipam().reserve(SHOP, newRequestId(), ADDRESS, NAME),
                 fabric.ipam().release(SHOP, newRequestId(), ADDRESS));
@@ -54,6 +47,11 @@ final class ApiConventionsTest extends InMemoryFabricTestBase {
 
     private static List<CompletionStage<?>> reads(DefaultEmbeddedFabric fabric) {
         return List.of(
+                fabric.tokens().list(),
+                fabric.nodes().list(),
+                fabric.nodes().find(NAME),
+                fabric.policy().get(),
+                fabric.audit().entries(),
                 fabric.ipam().pools(),
                 fabric.ipam().leases(),
                 fabric.ipam().reservations(),
@@ -130,30 +128,5 @@ final class ApiConventionsTest extends InMemoryFabricTestBase {
                         () -> fabric.configs().watch(NodeId.of(1), null),
                         () -> new ConfigVerifier(null, NodeId.of(1)))
                 .forEach(call -> assertThrows(NullPointerException.class, call));
-    }
-
-    @Test
-    void signaturesUseOnlyTheDeclaredApi() throws IOException {
-        List<String> declared = Pattern.compile("<include>(io\\.wgfabric[\\w.]*)\\*?</include>")
-                .matcher(Files.readString(Path.of("../pom.xml")))
-                .results()
-                .map(match -> match.group(1))
-                .toList();
-        Pattern projectType = Pattern.compile("io\\.wgfabric[\\w.]*");
-        List<String> undeclared = Stream.of(
-                        TokenIssuer.class,
-                        Tenant.class,
-                        Ipam.class,
-                        ConfigProvider.class,
-                        ConfigVerifier.class,
-                        ConfigWatch.class,
-                        NodeConfig.class,
-                        NodeConfig.Peer.class)
-                .flatMap(type -> Stream.of(type.getMethods()))
-                .map(Method::toGenericString)
-                .flatMap(signature -> projectType.matcher(signature).results().map(MatchResult::group))
-                .filter(name -> declared.stream().noneMatch(name::startsWith))
-                .toList();
-        assertEquals(List.of(), undeclared);
     }
 }

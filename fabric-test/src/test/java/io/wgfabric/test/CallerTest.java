@@ -5,10 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.Address;
+import io.wgfabric.api.node.NodeSummary;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.peer.Caller;
 import io.wgfabric.peer.FabricPeer;
 import java.io.IOException;
@@ -73,8 +72,9 @@ final class CallerTest extends ClusterTestBase {
         Socket socket = Connection.between(web, db).server();
         assertEquals(caller(web, false, "admin", "web"), db.caller(socket));
 
-        fabric.submit(new Command.ApproveNode(web.id()));
-        fabric.submit(new Command.TagNode(web.id(), new TreeSet<>(Set.of("eu", "web"))));
+        fabric.apply((actor, request) -> fabric.manager().nodes().approve(actor, request, web.id()));
+        fabric.apply((actor, request) ->
+                fabric.manager().nodes().setTags(actor, request, web.id(), new TreeSet<>(Set.of("eu", "web"))));
         assertEquals(caller(web, true, "eu", "web"), db.caller(socket));
 
         fabric.setPolicy("rules: [{from: ['tag:web'], to: ['tag:db']}]");
@@ -89,8 +89,8 @@ final class CallerTest extends ClusterTestBase {
         ServerSocket listener = db.listen(80);
         guest.connect("db", 80).getOutputStream().write(1);
         Socket accepted = Connection.between(guest, db).server();
-        fabric.submit(new Command.RemoveNode(guest.id(), "test"));
-        fabric.submit(new Command.ReleaseAddress(address));
+        fabric.apply((actor, request) -> fabric.manager().nodes().remove(actor, request, guest.id(), "test", true));
+        fabric.apply((actor, request) -> fabric.manager().ipam().release(actor, request, address));
         FabricPeer admin =
                 fabric.addPeer(web(CreateTokenRequest.builder().tags("admin").address(address)));
 
@@ -107,8 +107,8 @@ final class CallerTest extends ClusterTestBase {
     @Test
     void spokeIdentifiesOnlyNodesOfItsTenant() throws IOException {
         FabricPeer spoke = fabric.addPeer(FabricPeer.builder(data).name("spoke").token(tenantToken("acme", "1")));
-        Node own = new TestPeer("own").join(fabric.manager(), tenantToken("acme", "2"));
-        Node foreign = new TestPeer("foreign").join(fabric.manager(), tenantToken("other", "3"));
+        NodeSummary own = new TestPeer("own").join(fabric.manager(), tenantToken("acme", "2"));
+        NodeSummary foreign = new TestPeer("foreign").join(fabric.manager(), tenantToken("other", "3"));
 
         DatagramSocket socket = spoke.datagramSocket(0);
         assertEquals(Optional.empty(), spoke.caller(socket, packetFrom(foreign)));
@@ -124,7 +124,7 @@ final class CallerTest extends ClusterTestBase {
                 .text();
     }
 
-    private static DatagramPacket packetFrom(Node node) {
+    private static DatagramPacket packetFrom(NodeSummary node) {
         return new DatagramPacket(new byte[0], 0, node.addresses().get(0).toInetAddress(), 80);
     }
 }

@@ -3,6 +3,7 @@ package io.wgfabric.test;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
 import io.wgfabric.peer.FabricPeer;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -38,6 +39,6 @@ abstract class ClusterTestBase {
     }
 
     Optional<Node> node(String name) {
-        return fabric.manager().fabric().view().node(new NodeName(name));
+        return ((DefaultEmbeddedFabric) fabric.manager()).fabric().view().node(new NodeName(name));
     }
 }

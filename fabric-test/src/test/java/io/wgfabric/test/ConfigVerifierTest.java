@@ -9,8 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.SigningKeyType;
+import io.wgfabric.api.node.NodeSummary;
 import io.wgfabric.core.ConfigVerifier;
 import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.NodeConfig;
@@ -26,7 +26,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class ConfigVerifierTest extends InMemoryFabricTestBase {
-    private final Node box = join("box");
+    private final NodeSummary box = join("box");
     private final Bytes pin = await(fabric.configs().caPin());
     private final ConfigVerifier verifier = new ConfigVerifier(pin, box.id(), clock);
 
@@ -113,7 +113,7 @@ final class ConfigVerifierTest extends InMemoryFabricTestBase {
 
     @Test
     void rejectsConfigurationOfAnotherNode() {
-        Node hub = joinHub();
+        NodeSummary hub = joinHub();
         String spoke = config(joinTenant("acme", "other")).signedText();
         assertInvalid(verifier, "another node", spoke);
         assertInvalid(new ConfigVerifier(pin, hub.id(), clock), "another node", spoke);

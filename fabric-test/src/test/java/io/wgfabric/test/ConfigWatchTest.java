@@ -8,8 +8,8 @@ import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.UnavailableException;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.SigningKeyType;
+import io.wgfabric.api.node.NodeSummary;
 import io.wgfabric.core.ConfigWatch;
 import io.wgfabric.core.NodeConfig;
 import io.wgfabric.core.internal.command.Command;
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 final class ConfigWatchTest extends InMemoryFabricTestBase {
-    private final Node box = join("box");
+    private final NodeSummary box = join("box");
     private final BlockingQueue<NodeConfig> received = new LinkedBlockingQueue<>();
     private final CompletableFuture<Void> unblocked = new CompletableFuture<>();
 
@@ -32,7 +32,7 @@ final class ConfigWatchTest extends InMemoryFabricTestBase {
     }
 
     /** Starts a watch and consumes its first configuration. */
-    private ConfigWatch watch(Node node) throws InterruptedException {
+    private ConfigWatch watch(NodeSummary node) throws InterruptedException {
         ConfigWatch watch = fabric.configs().watch(node.id(), received::add);
         assertEquals(config(node), received.take());
         return watch;
@@ -49,7 +49,7 @@ final class ConfigWatchTest extends InMemoryFabricTestBase {
     }
 
     /** Renames a node and waits until a separate watch has seen it. */
-    private void renameAndObserve(Node node, String name) {
+    private void renameAndObserve(NodeSummary node, String name) {
         submit(new Command.RenameNode(node.id(), new NodeName(name)));
         CompletableFuture<NodeConfig> seen = new CompletableFuture<>();
         ConfigWatch watch = fabric.configs().watch(node.id(), seen::complete);
@@ -60,9 +60,9 @@ final class ConfigWatchTest extends InMemoryFabricTestBase {
     @Test
     void deliversOnlyChangesThatAffectTheNode() throws InterruptedException {
         joinHub();
-        Node tenantNode = joinTenant("acme", "acme-1");
+        NodeSummary tenantNode = joinTenant("acme", "acme-1");
         watch(tenantNode);
-        Node foreign = joinTenant("globex", "globex-1");
+        NodeSummary foreign = joinTenant("globex", "globex-1");
         renameAndObserve(foreign, "globex-2");
         submit(new Command.RenameNode(tenantNode.id(), new NodeName("acme-2")));
         assertEquals("acme-2", received.take().name().text());

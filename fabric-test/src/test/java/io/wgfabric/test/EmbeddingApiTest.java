@@ -20,8 +20,8 @@ import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.MeshSettings;
-import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.NodeSummary;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.internal.command.Command;
@@ -147,11 +147,11 @@ class EmbeddingApiTest {
     @Test
     void streamsEventsAfterCursor() {
         TokenIssuer.IssuedToken token = issueToken("acme");
-        EventBatch first = fabric.fabric().changesAfter(AuditLogCursor.START).join();
+        EventBatch first = fabric.audit().changesAfter(AuditLogCursor.START).join();
         assertEquals(List.of(new ChangeEvent.TokenCreated(token.token().id())), first.events());
 
         CompletableFuture<EventBatch> pending =
-                fabric.fabric().changesAfter(AuditLogCursor.parse(first.next().toString()));
+                fabric.audit().changesAfter(AuditLogCursor.parse(first.next().toString()));
         NodeId nodeId = new TestPeer("box-1").join(fabric, token.text()).id();
         assertEquals(
                 List.of(new ChangeEvent.TokenUsed(token.token().id(), nodeId), new ChangeEvent.NodeJoined(nodeId)),
@@ -160,10 +160,10 @@ class EmbeddingApiTest {
         submit(new Command.RenameNode(nodeId, new NodeName("box-2")));
         submit(new Command.ReleaseNode(NodeId.of(7)));
         submit(new Command.RemoveNode(nodeId, "returned"));
-        EventBatch last = fabric.fabric().changesAfter(pending.join().next()).join();
+        EventBatch last = fabric.audit().changesAfter(pending.join().next()).join();
         assertEquals(List.of(new ChangeEvent.NodeChanged(nodeId), new ChangeEvent.NodeRemoved(nodeId)), last.events());
 
-        CompletableFuture<EventBatch> unresolved = fabric.fabric().changesAfter(last.next());
+        CompletableFuture<EventBatch> unresolved = fabric.audit().changesAfter(last.next());
         fabric.close();
         assertInstanceOf(
                 UnavailableException.class,
@@ -174,11 +174,11 @@ class EmbeddingApiTest {
     void expiredCursorReportsMissedEvents() {
         IntStream.range(0, ClusterLimits.MAX_AUDIT_ENTRIES)
                 .forEach(number -> submit(new Command.ReleaseNode(NodeId.of(7))));
-        EventBatch changes = fabric.fabric().changesAfter(AuditLogCursor.START).join();
+        EventBatch changes = fabric.audit().changesAfter(AuditLogCursor.START).join();
         assertTrue(changes.missed());
         issueToken("acme");
         assertEquals(
-                1, fabric.fabric().changesAfter(changes.next()).join().events().size());
+                1, fabric.audit().changesAfter(changes.next()).join().events().size());
     }
 
     @Test
@@ -198,7 +198,7 @@ class EmbeddingApiTest {
         assertFalse(assertInstanceOf(UnavailableException.class, failure).isInDoubt());
         assertEquals(
                 List.of(nodeId),
-                fabric.fabric().view().nodes().stream().map(Node::id).toList());
+                fabric.nodes().listLocal().stream().map(NodeSummary::id).toList());
         assertTrue(fabric.rejections().pendingCount() > 0);
 
         Actor sameNameActor = Actor.application(nodeId.text());

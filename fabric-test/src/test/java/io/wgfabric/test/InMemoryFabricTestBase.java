@@ -9,11 +9,11 @@ import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.node.NodeSummary;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.NodeConfig;
 import io.wgfabric.core.internal.command.Command;
@@ -45,7 +45,7 @@ abstract class InMemoryFabricTestBase {
     final DefaultEmbeddedFabric fabric =
             DefaultEmbeddedFabric.open(new InMemoryReplicatedLog(), List.of(POOL), sealingKey, clock);
 
-    final FabricStateReplica replica = (FabricStateReplica) fabric.fabric();
+    final FabricStateReplica replica = fabric.fabric();
     final ClusterKeyring keyring = ClusterKeyring.tracking(
             replica::view, view -> new SecretCipher(sealingKey.toArray()), CertificateAuthority.NODE_CERT_LIFETIME);
 
@@ -72,30 +72,30 @@ abstract class InMemoryFabricTestBase {
                         .reason());
     }
 
-    final Node join(String name) {
+    final NodeSummary join(String name) {
         return new TestPeer(name).join(fabric);
     }
 
-    final Node join(String name, String endpoint) {
+    final NodeSummary join(String name, String endpoint) {
         return new TestPeer(name, Address.parse(endpoint)).join(fabric);
     }
 
     /** Joins a node that, unlike a {@link TestPeer}, claims to run an agent. */
-    final Node joinAgent(String name, String endpoint) {
-        Node node = join(name, endpoint);
+    final NodeSummary joinAgent(String name, String endpoint) {
+        NodeSummary node = join(name, endpoint);
         submit(new InternalCommand.UpdateNode(
-                node.id(), new NodeEndpoints(node.endpoints().addresses(), 51820, 51821), null));
+                node.id(), new NodeEndpoints(List.of(Address.parse(endpoint)), 51820, 51821), null));
         return node;
     }
 
-    final Node joinHub() {
-        Node hub = joinAgent("hub", "192.0.2.1");
+    final NodeSummary joinHub() {
+        NodeSummary hub = joinAgent("hub", "192.0.2.1");
         submit(new InternalCommand.AdvertiseRoutes(hub.id(), List.of(POOL)));
         submit(new Command.SetHub(hub.id(), true));
         return hub;
     }
 
-    final Node joinTenant(String tenant, String name) {
+    final NodeSummary joinTenant(String tenant, String name) {
         CreateTokenRequest spec = CreateTokenRequest.builder().build();
         return new TestPeer(name)
                 .join(
@@ -104,7 +104,7 @@ abstract class InMemoryFabricTestBase {
                                 .text());
     }
 
-    final NodeConfig config(Node node) {
+    final NodeConfig config(NodeSummary node) {
         return await(fabric.configs().get(node.id()));
     }
 

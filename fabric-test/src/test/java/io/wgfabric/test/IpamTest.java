@@ -5,12 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.AddressStatus;
 import io.wgfabric.api.net.AddressStatus.State;
 import io.wgfabric.api.net.PoolUsage;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.NodeSummary;
 import io.wgfabric.core.Ipam;
 import io.wgfabric.core.internal.command.Command;
 import java.util.List;
@@ -29,8 +29,8 @@ final class IpamTest extends InMemoryFabricTestBase {
                 await(ipam.reserve(SHOP, newRequestId(), ADDRESS, DB)).state());
         assertEquals(List.of(), await(ipam.leases()));
 
-        Node db = join("db");
-        Node web = join("web");
+        NodeSummary db = join("db");
+        NodeSummary web = join("web");
         assertEquals(List.of(ADDRESS), db.addresses());
         assertEquals(
                 List.of(web.id(), db.id()),

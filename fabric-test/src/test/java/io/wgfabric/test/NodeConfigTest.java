@@ -11,11 +11,11 @@ import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.internal.state.MeshSettings;
-import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Topology;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.AddDeviceRequest;
+import io.wgfabric.api.node.NodeSummary;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.core.NodeConfig;
 import io.wgfabric.core.internal.command.Command;
@@ -35,20 +35,20 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class NodeConfigTest extends InMemoryFabricTestBase {
     private static final String KEY_FILE = "/etc/wireguard/wg0.key";
 
-    private Map<String, String> allowedIps(Node node) {
+    private Map<String, String> allowedIps(NodeSummary node) {
         return config(node).peers().stream()
                 .collect(Collectors.toMap(
                         peer -> peer.name().text(), peer -> peer.allowedIps().toString()));
     }
 
-    private void assertNoWgQuick(Reason reason, String text, Node node) {
+    private void assertNoWgQuick(Reason reason, String text, NodeSummary node) {
         NodeConfig config = config(node);
         var rejected = assertThrows(CommandRejectedException.class, () -> config.toWgQuick(KEY_FILE));
         assertEquals(reason, rejected.rejection().reason());
         assertTrue(rejected.rejection().message().contains(text), rejected::getMessage);
     }
 
-    private void approveRoute(Node router, String subnet) {
+    private void approveRoute(NodeSummary router, String subnet) {
         submit(new InternalCommand.AdvertiseRoutes(router.id(), List.of(Prefix.parse(subnet))));
         submit(new Command.ApproveRoutes(router.id(), List.of(Prefix.parse(subnet))));
     }
@@ -58,7 +58,7 @@ final class NodeConfigTest extends InMemoryFabricTestBase {
         assertRejected(Reason.NODE_UNKNOWN, "not a member", fabric.configs().get(NodeId.of(7)));
 
         var spec = CreateTokenRequest.builder().needsApproval().build();
-        Node box = new TestPeer("box")
+        NodeSummary box = new TestPeer("box")
                 .join(
                         fabric,
                         await(fabric.tokens().issue(SHOP, newRequestId(), spec)).text());
@@ -87,7 +87,7 @@ final class NodeConfigTest extends InMemoryFabricTestBase {
 
     @Test
     void versionIsThatOfTheRead() {
-        Node box = join("box");
+        NodeSummary box = join("box");
         config(box);
         await(fabric.tokens()
                 .issue(SHOP, newRequestId(), CreateTokenRequest.builder().build()));
@@ -97,9 +97,9 @@ final class NodeConfigTest extends InMemoryFabricTestBase {
     @Test
     void meshNodeAcceptsEachAddressOnlyFromItsOwner() {
         joinHub();
-        Node box = join("box");
+        NodeSummary box = join("box");
         join("hidden");
-        Node router = join("router", "192.0.2.4");
+        NodeSummary router = join("router", "192.0.2.4");
         approveRoute(router, "192.168.7.0/24");
         approveRoute(join("exit", "192.0.2.5"), "0.0.0.0/0");
         submit(new Command.QuarantineNode(join("bad", "192.0.2.6").id(), "suspicious"));
@@ -119,8 +119,8 @@ final class NodeConfigTest extends InMemoryFabricTestBase {
 
     @Test
     void spokeSeesOnlyItsHub() {
-        Node hub = joinHub();
-        Node box = join("box");
+        NodeSummary hub = joinHub();
+        NodeSummary box = join("box");
         join("other", "192.0.2.3");
         submit(new Command.SetMeshSettings(new MeshSettings(Topology.HUB, null)));
 
@@ -139,20 +139,20 @@ final class NodeConfigTest extends InMemoryFabricTestBase {
                 AllowedIPs = 10.20.0.0/16, 10.20.0.1/32
                 Endpoint = 192.0.2.1:51820
                 PersistentKeepalive = 25
-                """.formatted(config.version(), hub.keys().main()), config.toWgQuick(KEY_FILE));
+                """.formatted(config.version(), hub.publicKey()), config.toWgQuick(KEY_FILE));
         assertEquals(Map.of("box", "[10.20.0.2/32]", "other", "[10.20.0.3/32]"), allowedIps(hub));
     }
 
     @Test
     void refusesWgQuickUnderAccessPolicy() {
-        Node box = join("box");
+        NodeSummary box = join("box");
         submit(new Command.SetPolicy(new AccessPolicy(null, List.of(), null)));
         assertNoWgQuick(Reason.NODE_WRONG_STATE, "access policy", box);
     }
 
     @Test
     void refusesWgQuickForEveryNodeOnceThereAreTenants() {
-        Node outsider = join("outsider");
+        NodeSummary outsider = join("outsider");
         assertNoWgQuick(Reason.NODE_WRONG_STATE, "tenants", joinTenant("acme", "box"));
         assertNoWgQuick(Reason.NODE_WRONG_STATE, "tenants", outsider);
     }
@@ -165,8 +165,8 @@ final class NodeConfigTest extends InMemoryFabricTestBase {
 
     @Test
     void refusesWgQuickDuringKeyRotation() {
-        Node box = join("box");
-        Node other = joinAgent("other", "192.0.2.2");
+        NodeSummary box = join("box");
+        NodeSummary other = joinAgent("other", "192.0.2.2");
         submit(new Command.RotateNodeKey(other.id()));
         assertNoWgQuick(Reason.ROTATION_WRONG_PHASE, "key rotation", box);
     }
@@ -185,7 +185,7 @@ final class NodeConfigTest extends InMemoryFabricTestBase {
 
     @Test
     void refusesWgQuickForNodesThatForward() {
-        Node router = join("router");
+        NodeSummary router = join("router");
         approveRoute(router, "192.168.7.0/24");
         assertNoWgQuick(Reason.NODE_WRONG_STATE, "forwarding", router);
         assertNoWgQuick(Reason.NODE_WRONG_STATE, "forwarding", joinHub());

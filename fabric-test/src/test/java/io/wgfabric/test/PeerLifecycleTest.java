@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.CreateTokenRequest;
-import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.peer.FabricPeer;
 import io.wgfabric.protocol.internal.storage.NodeDataFileName;
 import java.io.IOException;
@@ -81,7 +80,9 @@ final class PeerLifecycleTest extends ClusterTestBase {
                 Connection.assertConnects(web, db);
             }
         });
-        fabric.submit(new Command.ApproveNode(node("web").orElseThrow().id()));
+        fabric.apply((actor, request) -> fabric.manager()
+                .nodes()
+                .approve(actor, request, node("web").orElseThrow().id()));
         start.join();
     }
 
@@ -146,7 +147,7 @@ final class PeerLifecycleTest extends ClusterTestBase {
         Background read =
                 Background.blockedIn(Connection.between(web, db).client().getInputStream()::read);
         Background accept = Background.blockedIn(web.listen(80)::accept);
-        fabric.submit(new Command.RemoveNode(web.id(), "test"));
+        fabric.apply((actor, request) -> fabric.manager().nodes().remove(actor, request, web.id(), "test", true));
 
         read.assertFails(SocketException.class);
         accept.assertFails(SocketException.class);

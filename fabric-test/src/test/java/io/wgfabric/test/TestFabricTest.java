@@ -46,9 +46,10 @@ final class TestFabricTest {
             fabric.setPolicy(policy);
             Connection.assertConnects(web, db);
 
-            fabric.submit(new Command.QuarantineNode(web.id(), "test"));
+            fabric.apply(
+                    (actor, request) -> fabric.manager().nodes().quarantine(actor, request, web.id(), "test", null));
             assertThrows(UnknownHostException.class, () -> db.resolve("web-1"));
-            fabric.submit(new Command.ReleaseNode(web.id()));
+            fabric.apply((actor, request) -> fabric.manager().nodes().release(actor, request, web.id()));
             Connection.assertConnects(web, db);
         }
         assertEquals(List.of(), ProcessHandle.current().children().toList());

@@ -1,6 +1,5 @@
 package io.wgfabric.api.common;
 
-import io.wgfabric.api.internal.ClusterLimits;
 import java.util.regex.Pattern;
 
 /**
@@ -8,7 +7,7 @@ import java.util.regex.Pattern;
  * a-z 0-9 . _ : -}.
  *
  * <p>A retry by the same actor with the same ID returns the original outcome, for at least
- * {@link ClusterLimits#OUTCOME_RETENTION}. Reusing the ID for a different command is rejected with
+ * 1 minute. Reusing the ID for a different command is rejected with
  * {@code Rejection.Reason.REQUEST_ID_REUSED}.
  */
 public record RequestId(String text) implements Comparable<RequestId> {

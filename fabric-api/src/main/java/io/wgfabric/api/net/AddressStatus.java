@@ -4,7 +4,6 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.TextEnum;
 import io.wgfabric.api.common.TokenId;
-import io.wgfabric.api.internal.ClusterLimits;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
@@ -34,7 +33,7 @@ public record AddressStatus(
         /** The address is reserved for a join token. The node that joins with that token gets it. */
         HELD,
         /**
-         * The address was released recently and is not reused until {@link ClusterLimits#ADDRESS_COOLDOWN} has passed.
+         * The address was released recently and is not reused until 1 hour has passed.
          */
         COOLDOWN,
         /** The address can be allocated to any node. */

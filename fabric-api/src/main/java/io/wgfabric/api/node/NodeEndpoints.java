@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The addresses and UDP ports at which a node's WireGuard interfaces are reachable. Immutable.
  *
- * @param addresses at most {@link ClusterLimits#MAX_ENDPOINTS} addresses in order of preference; empty if the node can
+ * @param addresses at most {@value ClusterLimits#MAX_ENDPOINTS} addresses in order of preference; empty if the node can
  *     only connect outbound
  * @param mainPort the listen port of the main interface, 1 to 65535
  * @param sparePort the listen port of the spare interface, which must differ from the main port

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Immutable. The constructor does not validate the policy; see {@link #inputError}.
  *
  * @param groups named lists of selectors, which cannot be nested; null if there are none
- * @param rules at most {@link ClusterLimits#MAX_POLICY_RULES} rules; their order does not affect what is allowed
- * @param tests at most {@link ClusterLimits#MAX_POLICY_TESTS} assertions that must hold for the policy to be accepted;
+ * @param rules at most {@value ClusterLimits#MAX_POLICY_RULES} rules; their order does not affect what is allowed
+ * @param tests at most {@value ClusterLimits#MAX_POLICY_TESTS} assertions that must hold for the policy to be accepted;
  *     null for none
  */
 public record AccessPolicy(

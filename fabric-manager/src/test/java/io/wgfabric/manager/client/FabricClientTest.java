@@ -81,6 +81,15 @@ class FabricClientTest {
     }
 
     @Test
+    void callsOperationsWithoutATypedMethod() {
+        record Mesh(String topology) {}
+        assertEquals(
+                new Mesh("mesh"),
+                client.call("GET", "/v1/mesh", null, Mesh.class).value());
+        assertThrows(IllegalArgumentException.class, () -> client.call("GET", "@example.org/", null, Mesh.class));
+    }
+
+    @Test
     void reportsProblemTypes() throws IOException {
         CreatedOperatorCredential created =
                 client.createOperator("dashboard", OperatorRole.VIEWER).value();

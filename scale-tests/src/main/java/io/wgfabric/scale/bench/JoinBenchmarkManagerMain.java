@@ -7,10 +7,8 @@ import io.wgfabric.api.internal.state.MeshSettings;
 import io.wgfabric.api.internal.state.Topology;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
-import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
 import io.wgfabric.manager.EmbeddedManager;
 import io.wgfabric.manager.http.JdkHttpServerAdapter;
@@ -38,10 +36,10 @@ public final class JoinBenchmarkManagerMain implements BenchmarkRpcServer.LogBac
 
     private static final Actor ACTOR = Actor.application("bench");
 
-    private final EmbeddedFabric fabric;
+    private final DefaultEmbeddedFabric fabric;
     private final String token;
 
-    private JoinBenchmarkManagerMain(EmbeddedFabric fabric, String token) {
+    private JoinBenchmarkManagerMain(DefaultEmbeddedFabric fabric, String token) {
         this.fabric = fabric;
         this.token = token;
     }
@@ -62,7 +60,7 @@ public final class JoinBenchmarkManagerMain implements BenchmarkRpcServer.LogBac
         server.setExecutor(Executors.newFixedThreadPool(8));
         server.createContext(RequestHandler.API_PREFIX, new JdkHttpServerAdapter(manager.handler()));
         server.start();
-        EmbeddedFabric fabric = manager.ready().join();
+        var fabric = (DefaultEmbeddedFabric) manager.ready().join();
         RequestId requestId = new RequestId(config.id());
         CreateTokenRequest request = CreateTokenRequest.builder()
                 .unlimited()
@@ -84,15 +82,14 @@ public final class JoinBenchmarkManagerMain implements BenchmarkRpcServer.LogBac
 
     @Override
     public CompletionStage<byte[]> append(byte[] request) {
-        return ((DefaultEmbeddedFabric) fabric)
-                .admission()
+        return fabric.admission()
                 .join(Json.mapper().readValue(request, JoinRequest.class), "127.0.0.1")
                 .thenApply(response -> new byte[0]);
     }
 
     @Override
     public String status() {
-        RaftMemberStatus status = ((FabricStateReplica) fabric.fabric()).log().status();
+        RaftMemberStatus status = fabric.fabric().log().status();
         boolean allVotersJoined = status.voters().size() == BenchmarkCluster.DEFAULT_SIZE;
         return (allVotersJoined ? status.role().name().toLowerCase(Locale.ROOT) : "growing") + " " + status.term() + " "
                 + token;

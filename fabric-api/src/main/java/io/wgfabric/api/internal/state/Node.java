@@ -11,6 +11,7 @@ import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.node.NodeState;
+import io.wgfabric.api.node.NodeSummary;
 import io.wgfabric.api.security.Actor;
 import java.time.Duration;
 import java.time.Instant;
@@ -333,5 +334,23 @@ public record Node(
         }
         KeyState newKeys = new KeyState(keys(), keysSince, rotation);
         return new Node(id, name, tags, newEnrollment, newStatus, newKeys, connectivity, nameOrigin);
+    }
+
+    /** Returns the part of this node that the Java API shows. */
+    public NodeSummary toSummary() {
+        return new NodeSummary(
+                id,
+                name,
+                !isSelfNamed(),
+                role(),
+                state(),
+                addresses(),
+                keys().main(),
+                tags,
+                token(),
+                joined(),
+                ephemeral(),
+                routing().advertised(),
+                routing().approved());
     }
 }

@@ -2,6 +2,8 @@ package io.wgfabric.core.internal.access;
 
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessPolicy.AccessTest;
@@ -40,6 +42,14 @@ public final class PolicyEvaluator {
         this.policy = policy;
         rules = policy.expandedRules();
         this.nodes = List.copyOf(nodes);
+    }
+
+    /** Returns the nodes to which a policy applies. */
+    public static List<TrafficSourceOrDestination> activeNodes(FabricStateView view) {
+        return view.nodes().stream()
+                .filter(Node::isActive)
+                .map(TrafficSourceOrDestination::of)
+                .toList();
     }
 
     /**

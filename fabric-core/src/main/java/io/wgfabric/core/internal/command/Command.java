@@ -316,6 +316,6 @@ public sealed interface Command {
      */
     record SetIdentityProvider(@Nullable IdentityProvider provider) implements Command {}
 
-    /** A command that only the cluster itself submits. Applications must not create or implement these. */
+    /** A command that only the cluster itself submits.  */
     non-sealed interface Internal extends Command {}
 }

@@ -10,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
-/** An application's entry point to a cluster, for submitting commands and reading its state. Thread-safe. */
+/** The replicated state of a cluster, which accepts commands and serves reads. Thread-safe. */
 public interface Fabric extends AutoCloseable {
 
     /**
@@ -28,13 +28,7 @@ public interface Fabric extends AutoCloseable {
     /** Returns an up-to-date copy of the state, which includes every command acknowledged before this call. */
     CompletionStage<FabricStateView> freshView();
 
-    /**
-     * Returns the node and token events after a position in the audit log. Waits until at least one newer command has
-     * been applied. The events cover nodes that joined, changed or left, and tokens that were created, used or revoked.
-     * One batch spans at most 1,000 commands.
-     *
-     * <p>Cancel the future to stop waiting. It fails with {@link UnavailableException} when the fabric is closed.
-     */
+    /** See {@link io.wgfabric.core.AuditLog#changesAfter}. */
     CompletableFuture<EventBatch> changesAfter(AuditLogCursor cursor);
 
     /**

@@ -12,9 +12,12 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Authorizer;
 import io.wgfabric.api.security.OperatorRole;
+import io.wgfabric.core.AuditLog;
 import io.wgfabric.core.ConfigProvider;
 import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.Ipam;
+import io.wgfabric.core.Membership;
+import io.wgfabric.core.PolicyStore;
 import io.wgfabric.core.Tenant;
 import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.internal.command.Command;
@@ -46,6 +49,9 @@ public final class DefaultEmbeddedFabric implements EmbeddedFabric {
     private final NetmapPublisher netmaps;
     private final RejectedRequestAuditor rejections;
     private final TokenIssuer tokens;
+    private final Membership nodes;
+    private final PolicyStore policy;
+    private final AuditLog audit;
     private final Ipam ipam;
     private final ConfigProvider configs;
     private final RequestExecutor requests;
@@ -64,7 +70,10 @@ public final class DefaultEmbeddedFabric implements EmbeddedFabric {
         this.rejections = rejections;
         this.admission = admission;
         requests = new RequestExecutor(fabric);
-        tokens = new DefaultTokenIssuer(fabric, keyring);
+        tokens = new DefaultTokenIssuer(fabric, requests, keyring);
+        nodes = new DefaultMembership(fabric, requests);
+        policy = new DefaultPolicyStore(fabric, requests);
+        audit = new DefaultAuditLog(fabric, requests);
         ipam = new DefaultIpam(requests);
         configs = new DefaultConfigProvider(fabric, requests, keyring);
     }
@@ -160,11 +169,6 @@ public final class DefaultEmbeddedFabric implements EmbeddedFabric {
     }
 
     @Override
-    public Fabric fabric() {
-        return fabric;
-    }
-
-    @Override
     public Tenant tenant(String name) {
         return new DefaultTenant(fabric, requests, tokens, name);
     }
@@ -193,6 +197,31 @@ public final class DefaultEmbeddedFabric implements EmbeddedFabric {
     @Override
     public ConfigProvider configs() {
         return configs;
+    }
+
+    @Override
+    public Membership nodes() {
+        return nodes;
+    }
+
+    @Override
+    public PolicyStore policy() {
+        return policy;
+    }
+
+    @Override
+    public AuditLog audit() {
+        return audit;
+    }
+
+    @Override
+    public ClusterId clusterId() {
+        return keyring.cluster();
+    }
+
+    /** Returns the replica, which accepts any command. */
+    public FabricStateReplica fabric() {
+        return fabric;
     }
 
     /** Returns the service that handles join requests.  */

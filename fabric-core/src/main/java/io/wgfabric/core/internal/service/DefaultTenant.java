@@ -4,6 +4,7 @@ import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.node.NodeSummary;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.Tenant;
 import io.wgfabric.core.TokenIssuer;
@@ -67,9 +68,10 @@ final class DefaultTenant implements Tenant {
     }
 
     @Override
-    public List<Node> nodes() {
+    public List<NodeSummary> nodes() {
         return fabric.view().nodes().stream()
                 .filter(node -> node.tags().contains(tag))
+                .map(Node::toSummary)
                 .toList();
     }
 

@@ -3,6 +3,7 @@ package io.wgfabric.core.internal.service;
 import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.TokenInfo;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.TokenId;
@@ -12,8 +13,8 @@ import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.TokenIssuer;
+import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.manager.ClusterKeyring;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.state.InternalCommand.CreateToken;
@@ -26,15 +27,16 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /** Creates join tokens in the replicated state, and signs them with the token key. */
-public final class DefaultTokenIssuer implements TokenIssuer {
+final class DefaultTokenIssuer implements TokenIssuer {
     private static final long MAX_SECONDS = Duration.ofDays(10_000).toSeconds();
 
+    private final FabricStateReplica fabric;
     private final RequestExecutor requests;
     private final ClusterKeyring keyring;
 
-    /** Creates an instance from a manager's components. Applications use {@link EmbeddedFabric#tokens} instead. */
-    public DefaultTokenIssuer(FabricStateReplica fabric, ClusterKeyring keyring) {
-        requests = new RequestExecutor(fabric);
+    DefaultTokenIssuer(FabricStateReplica fabric, RequestExecutor requests, ClusterKeyring keyring) {
+        this.fabric = fabric;
+        this.requests = requests;
         this.keyring = keyring;
     }
 
@@ -46,8 +48,31 @@ public final class DefaultTokenIssuer implements TokenIssuer {
         TokenId id = DeterministicIdGenerator.token(keyring.cluster(), actor.id(), request);
         return requests.write(actor, request, () -> toCommand(id, spec), view -> {
             Token token = view.token(id).orElseThrow();
-            return new IssuedToken(token, sign(view, token));
+            return new IssuedToken(info(token), sign(view, token));
         });
+    }
+
+    @Override
+    public CompletionStage<List<TokenInfo>> list() {
+        return requests.read(view -> view.tokens().stream().map(this::info).toList());
+    }
+
+    @Override
+    public CompletionStage<TokenInfo> revoke(Actor actor, RequestId request, TokenId token, boolean cascade) {
+        Command revoke = new Command.RevokeToken(token, cascade);
+        return requests.write(
+                actor,
+                request,
+                () -> revoke,
+                view -> view.token(token)
+                        .map(this::info)
+                        .orElseThrow(() -> RequestExecutor.rejection(
+                                CommandRejection.Reason.TOKEN_UNKNOWN,
+                                "token " + token + " was revoked, and has since been deleted")));
+    }
+
+    private TokenInfo info(Token token) {
+        return token.toInfo(fabric.time());
     }
 
     private String sign(FabricStateView view, Token token) {

@@ -410,7 +410,7 @@ public final class RestFabricClient implements FabricClient {
         OperatorCredential credential = OperatorCredential.generate();
         CreateOperatorRequest request =
                 new CreateOperatorRequest(credential.id(), name, access.text(), credential.hash());
-        return call("POST", "/v1/operators", request, JsonNode.class)
+        return request("POST", "/v1/operators", request, JsonNode.class)
                 .select(
                         body -> body,
                         body -> CreatedOperatorCredential.of(decode(body, CreateOperatorResponse.class), credential));
@@ -508,14 +508,18 @@ public final class RestFabricClient implements FabricClient {
     }
 
     private <T> JsonResponse<T> get(String path, Class<T> type) {
-        return call("GET", path, null, type);
+        return request("GET", path, null, type);
     }
 
     @Override
-    public <T> JsonResponse<T> call(String method, String path, @Nullable Object body, Class<T> type) {
+    public <T> ManagerResponse<T> call(String method, String path, @Nullable Object body, Class<T> type) {
         if (!path.startsWith("/")) {
             throw new IllegalArgumentException("the path must start with '/', such as /v1/mesh");
         }
+        return request(method, path, body, type);
+    }
+
+    private <T> JsonResponse<T> request(String method, String path, @Nullable Object body, Class<T> type) {
         JsonNode response = send(transport.get(), method, path, body);
         return new JsonResponse<>(response, isStale(response), json -> decode(json, type));
     }

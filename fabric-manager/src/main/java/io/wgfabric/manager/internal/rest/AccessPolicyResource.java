@@ -12,8 +12,6 @@ import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.core.internal.access.PolicyEvaluator;
-import io.wgfabric.core.internal.command.Command;
-import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.manager.client.model.PolicyImpact;
 import io.wgfabric.manager.client.model.PolicyResponse;
 import io.wgfabric.manager.client.model.PolicyVersionInfo;
@@ -28,6 +26,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -51,13 +50,6 @@ final class AccessPolicyResource {
 
     private static Optional<AccessPolicy> activePolicy(FabricStateView view) {
         return view.cluster().flatMap(Cluster::accessPolicy);
-    }
-
-    static List<TrafficSourceOrDestination> nodes(FabricStateView view) {
-        return view.nodes().stream()
-                .filter(Node::isActive)
-                .map(TrafficSourceOrDestination::of)
-                .toList();
     }
 
     private Optional<String> unfilteredReason(Node node) {
@@ -154,7 +146,7 @@ final class AccessPolicyResource {
     }
 
     private static PolicyImpact impact(AccessPolicy policy, @Nullable AccessPolicy previous, FabricStateView view) {
-        PolicyEvaluator check = new PolicyEvaluator(policy, nodes(view));
+        PolicyEvaluator check = new PolicyEvaluator(policy, PolicyEvaluator.activeNodes(view));
         PolicyEvaluator.ConnectivityChange change = check.impactComparedTo(previous);
         return new PolicyImpact(
                 policy.rules().size(),
@@ -166,38 +158,31 @@ final class AccessPolicyResource {
     }
 
     void set(RestExchange exchange) {
-        AccessPolicy policy = parsePolicy(exchange);
-        List<String> failures =
-                new PolicyEvaluator(policy, nodes(context.fabric().view())).runTests();
-        if (!failures.isEmpty()) {
-            throw invalid("access policy failed its tests and was not applied: " + String.join("; ", failures));
-        }
-        submit(exchange, policy);
+        AccessPolicy policy = exchange.parseJsonOrYamlBody(AccessPolicy.class, "rules");
+        boolean merge = exchange.booleanParam("merge-tenants");
+        respondWithImpact(
+                exchange, policy, context.api().policy().set(exchange.actor(), exchange.requestId(), policy, merge));
     }
 
     void remove(RestExchange exchange) {
-        submit(exchange, null);
+        boolean merge = exchange.booleanParam("merge-tenants");
+        respondWithImpact(
+                exchange, ALLOW_ALL, context.api().policy().remove(exchange.actor(), exchange.requestId(), merge));
     }
 
     /**
      * Replaces the access policy and responds with the impact of the change. A retry gets the original response,
      * because it is compared with the version before the one that the command created.
      */
-    private void submit(RestExchange exchange, @Nullable AccessPolicy policy) {
-        Command command = new Command.SetPolicy(policy, exchange.booleanParam("merge-tenants"));
-        support.respondAsync(exchange, support.submit(exchange, command), 200, outcome -> {
-            int number = outcome.orThrow().events().stream()
-                    .filter(Event.PolicySet.class::isInstance)
-                    .map(event -> ((Event.PolicySet) event).number())
-                    .findFirst()
-                    .orElse(0);
+    private void respondWithImpact(RestExchange exchange, AccessPolicy policy, CompletionStage<Integer> stored) {
+        support.respondAsync(exchange, stored, 200, number -> {
             FabricStateView view = context.fabric().view();
             AccessPolicy previous = versions(view).stream()
                     .filter(version -> version.number() == number - 1)
                     .findFirst()
                     .map(PolicyVersion::policy)
                     .orElse(null);
-            return impact(policy == null ? ALLOW_ALL : policy, previous, view);
+            return impact(policy, previous, view);
         });
     }
 

@@ -2,25 +2,23 @@ package io.wgfabric.manager.internal.rest;
 
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.invalid;
 
-import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.AddressStatus;
 import io.wgfabric.api.net.PoolUsage;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.core.internal.command.Command;
-import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.Ipam;
 import io.wgfabric.manager.client.model.AddressAllocationInfo;
 import io.wgfabric.manager.internal.rest.messages.ApiRequests.AddPoolRequest;
 import io.wgfabric.manager.internal.rest.messages.ApiRequests.ReserveAddressRequest;
 import io.wgfabric.manager.internal.rest.messages.Page;
 import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
-import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -29,9 +27,13 @@ import org.jspecify.annotations.Nullable;
 final class IpAddressResource {
     private static final int MAX_LIMIT = 1_000;
 
+    private final RestApiDependencies context;
+    private final Ipam ipam;
     private final AsyncRestResponder support;
 
-    IpAddressResource(AsyncRestResponder support) {
+    IpAddressResource(RestApiDependencies context, AsyncRestResponder support) {
+        this.context = context;
+        ipam = context.api().ipam();
         this.support = support;
     }
 
@@ -64,11 +66,7 @@ final class IpAddressResource {
 
     void addPool(RestExchange exchange) {
         Prefix pool = exchange.parseBody(AddPoolRequest.class).pool();
-        support.respondToCommand(
-                exchange,
-                new Command.AddPool(pool),
-                201,
-                view -> view.pool(pool).orElseThrow(IpAddressResource::poolRemoved));
+        support.respondAsync(exchange, ipam.addPool(exchange.actor(), exchange.requestId(), pool), 201, usage -> usage);
     }
 
     void removePool(RestExchange exchange) {
@@ -78,20 +76,18 @@ final class IpAddressResource {
         } catch (IllegalArgumentException e) {
             throw invalid("invalid pool: expected a CIDR such as 10.81.0.0/16");
         }
-        support.respondNoContent(
-                exchange, support.submit(exchange, new Command.RemovePool(pool)).thenApply(CommandOutcome::orThrow));
+        support.respondNoContent(exchange, ipam.removePool(exchange.actor(), exchange.requestId(), pool));
     }
 
     void reserve(RestExchange exchange) {
         ReserveAddressRequest body = exchange.parseBody(ReserveAddressRequest.class);
-        Address address = body.address();
-        NodeName name = body.name();
-        support.respondToCommand(exchange, new Command.ReserveAddress(address, name), 201, view -> row(view, address));
+        respondWithAddress(
+                exchange, ipam.reserve(exchange.actor(), exchange.requestId(), body.address(), body.name()), 201);
     }
 
     void release(RestExchange exchange) {
         Address address = pathAddress(exchange);
-        support.respondToCommand(exchange, new Command.ReleaseAddress(address), 200, view -> row(view, address));
+        respondWithAddress(exchange, ipam.release(exchange.actor(), exchange.requestId(), address), 200);
     }
 
     static Address pathAddress(RestExchange exchange) {
@@ -99,12 +95,12 @@ final class IpAddressResource {
                 exchange.pathParam("address"), "invalid IP address: expected a value such as 10.80.0.9 or fd00::9");
     }
 
-    private static AddressAllocationInfo row(FabricStateView view, Address address) {
-        return view.address(address).map(use -> row(use, view)).orElseThrow(IpAddressResource::poolRemoved);
-    }
-
-    private static ProblemDetailsException poolRemoved() {
-        return invalid("the request was applied, but the pool has since been removed");
+    private void respondWithAddress(RestExchange exchange, CompletionStage<AddressStatus> change, int status) {
+        support.respondAsync(
+                exchange,
+                change,
+                status,
+                address -> row(address, context.fabric().view()));
     }
 
     private static Address parse(String text, String errorMessage) {

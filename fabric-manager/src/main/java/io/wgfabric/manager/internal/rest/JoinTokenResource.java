@@ -2,6 +2,7 @@ package io.wgfabric.manager.internal.rest;
 
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.invalid;
 
+import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.TokenInfo;
@@ -13,8 +14,6 @@ import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.TokenIssuer;
-import io.wgfabric.core.internal.command.Command.RevokeToken;
-import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.manager.client.model.CreateTokenResponse;
 import io.wgfabric.manager.client.model.JoinedNode;
 import io.wgfabric.manager.client.model.TokenDetails;
@@ -45,7 +44,7 @@ final class JoinTokenResource {
         Actor actor = exchange.actor();
         RequestId requestId = exchange.requestId();
         CreateTokenRequest body = exchange.parseBody(CreateTokenRequest.class);
-        TokenIssuer issuer = context.tokens();
+        TokenIssuer issuer = context.api().tokens();
         exchange.noStore();
         CompletionStage<?> ready = NodeRole.DEVICE.text().equals(body.role())
                 ? context.devices().ensureGateways(false)
@@ -57,16 +56,14 @@ final class JoinTokenResource {
 
     /** Builds the response for a new token. A device cannot run the CLI, so its user gets a link to the web UI. */
     private CreateTokenResponse createdResponse(TokenIssuer.IssuedToken issued) {
-        if (issued.token().role() != NodeRole.DEVICE) {
+        NodeRole role = NodeRole.parse(issued.token().role());
+        if (role != NodeRole.DEVICE) {
             return new CreateTokenResponse(
-                    row(issued.token()),
-                    issued.text(),
-                    TokenInfo.joinCommand(issued.token().role(), issued.text()),
-                    null);
+                    issued.token(), issued.text(), TokenInfo.joinCommand(role, issued.text()), null);
         }
         String link = "https://" + context.apiAddress() + WebUiAssets.PATH + "#join=" + issued.text();
         String qrCode = QrImage.of(link).map(QrImage::svg).orElse(null);
-        return new CreateTokenResponse(row(issued.token()), issued.text(), link, qrCode);
+        return new CreateTokenResponse(issued.token(), issued.text(), link, qrCode);
     }
 
     void list(RestExchange exchange) {
@@ -83,16 +80,15 @@ final class JoinTokenResource {
 
     void revoke(RestExchange exchange) {
         TokenId id = parseId(exchange);
-        RevokeToken command = new RevokeToken(id, exchange.booleanParam("cascade"));
-        support.respondAsync(exchange, support.submit(exchange, command), 200, outcome -> {
+        boolean cascade = exchange.booleanParam("cascade");
+        CompletionStage<TokenInfo> revoked =
+                context.api().tokens().revoke(exchange.actor(), exchange.requestId(), id, cascade);
+        support.respondAsync(exchange, revoked.exceptionallyCompose(failure -> {
             // An unknown token means 403 for a joining node, but 404 here.
-            if (outcome instanceof CommandOutcome.Rejected rejected
-                    && rejected.rejection().reason() == CommandRejection.Reason.TOKEN_UNKNOWN) {
-                throw notFound(id.text());
-            }
-            outcome.orThrow();
-            return row(find(context.fabric().view(), id));
-        });
+            boolean unknown = failure instanceof CommandRejectedException rejected
+                    && rejected.rejection().reason() == CommandRejection.Reason.TOKEN_UNKNOWN;
+            return CompletableFuture.failedFuture(unknown ? notFound(id.text()) : failure);
+        }));
     }
 
     private TokenInfo row(Token token) {

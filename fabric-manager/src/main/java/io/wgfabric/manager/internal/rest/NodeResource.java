@@ -10,16 +10,15 @@ import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.RemovedNode;
-import io.wgfabric.api.internal.state.Token;
+import io.wgfabric.api.node.NodeSummary;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.Membership;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
-import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.core.internal.manager.RouteFailoverPlanner;
 import io.wgfabric.core.internal.state.InternalCommand;
 import io.wgfabric.manager.client.model.NodeInfo;
@@ -46,10 +45,8 @@ import io.wgfabric.protocol.internal.wire.UpdateEndpointsRequest;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Comparator;
-import java.util.EnumSet;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -66,11 +63,8 @@ final class NodeResource {
 
     private static final double UPDATES_PER_SECOND = 1 / 30.0;
 
-    private static final Set<Token.State> USABLE_TOKEN_STATES =
-            EnumSet.of(Token.State.VALID, Token.State.NOT_YET_VALID);
-
     private final RestApiDependencies context;
-
+    private final Membership nodes;
     private final AsyncRestResponder support;
     private final NetmapUpdateSender broadcaster;
     private final RateLimiter updateLimiter = new RateLimiter(System::nanoTime, UPDATE_BURST, UPDATES_PER_SECOND);
@@ -78,7 +72,7 @@ final class NodeResource {
     NodeResource(RestApiDependencies context, AsyncRestResponder support, NetmapUpdateSender broadcaster) {
         this.broadcaster = broadcaster;
         this.context = context;
-
+        nodes = context.api().nodes();
         this.support = support;
     }
 
@@ -211,25 +205,22 @@ final class NodeResource {
     }
 
     void rotate(RestExchange exchange) {
-        update(exchange, Command.RotateNodeKey::new);
+        change(exchange, nodes::rotateKeys);
     }
 
     void quarantine(RestExchange exchange) {
         QuarantineRequest body = exchange.parseBody(QuarantineRequest.class);
-        String reason = body.reason();
-        if (reason.isBlank()) {
-            throw invalid("field 'reason' is required to quarantine a node");
-        }
+
         Long seconds = body.seconds();
         if (seconds != null && (seconds < 1 || seconds > ClusterLimits.MAX_QUARANTINE_DURATION.toSeconds())) {
             throw invalid("field 'seconds' must be between 1 and " + ClusterLimits.MAX_QUARANTINE_DURATION.toSeconds());
         }
         Duration period = seconds == null ? null : Duration.ofSeconds(seconds);
-        update(exchange, node -> new Command.QuarantineNode(node, reason, period));
+        change(exchange, (actor, request, node) -> nodes.quarantine(actor, request, node, body.reason(), period));
     }
 
     void approve(RestExchange exchange) {
-        update(exchange, Command.ApproveNode::new);
+        change(exchange, nodes::approve);
     }
 
     void renew(RestExchange exchange) {
@@ -244,17 +235,17 @@ final class NodeResource {
 
     void rename(RestExchange exchange) {
         RenameNodeRequest body = exchange.parseBody(RenameNodeRequest.class);
-        update(exchange, node -> new Command.RenameNode(node, body.name()));
+        change(exchange, (actor, request, node) -> nodes.rename(actor, request, node, body.name()));
     }
 
     void setTags(RestExchange exchange) {
         SetTagsRequest body = exchange.parseBody(SetTagsRequest.class);
-        update(exchange, node -> new Command.TagNode(node, body.tags()));
+        change(exchange, (actor, request, node) -> nodes.setTags(actor, request, node, body.tags()));
     }
 
     void setHub(RestExchange exchange) {
         SetHubRequest body = exchange.parseBody(SetHubRequest.class);
-        update(exchange, node -> new Command.SetHub(node, body.hub()));
+        change(exchange, (actor, request, node) -> nodes.setHub(actor, request, node, body.hub()));
     }
 
     void advertiseRoutes(RestExchange exchange) {
@@ -268,11 +259,11 @@ final class NodeResource {
     void approveRoutes(RestExchange exchange) {
         SetRoutesRequest body = exchange.parseBody(SetRoutesRequest.class);
         boolean sameSite = exchange.booleanParam("same-site");
-        update(exchange, node -> new Command.ApproveRoutes(node, body.routes(), sameSite));
+        change(exchange, (actor, request, node) -> nodes.approveRoutes(actor, request, node, body.routes(), sameSite));
     }
 
     void release(RestExchange exchange) {
-        update(exchange, Command.ReleaseNode::new);
+        change(exchange, nodes::release);
     }
 
     /**
@@ -286,64 +277,11 @@ final class NodeResource {
         String reason = exchange.queryParam("reason");
         boolean keepToken = exchange.booleanParam("keep-token");
         support.respondNoContent(exchange, resolveId(idOrName).thenCompose(node -> {
-            requireQuorumWithout(node);
             boolean isSelf = caller instanceof ApiCallerIdentity.Member member
                     && member.node().id().equals(node);
-            Command remove = new Command.RemoveNode(
-                    node, reason != null && !reason.isBlank() ? reason : isSelf ? "left" : "removed");
-            CompletionStage<Void> revocation = isSelf || keepToken
-                    ? CompletableFuture.completedFuture(null)
-                    : context.fabric()
-                            .dryRun(caller.actor(), requestId, remove)
-                            .thenCompose(outcome -> outcome instanceof CommandOutcome.Accepted
-                                    ? revokeTokenOf(context.fabric().view(), node, caller.actor())
-                                    : CompletableFuture.completedFuture(null));
-            return revocation
-                    .thenCompose(ignored -> context.fabric().submit(caller.actor(), requestId, remove))
-                    .thenApply(CommandOutcome::orThrow);
+            String cause = reason != null && !reason.isBlank() ? reason : isSelf ? "left" : "removed";
+            return nodes.remove(caller.actor(), requestId, node, cause, isSelf || keepToken);
         }));
-    }
-
-    private CompletionStage<Void> revokeTokenOf(FabricStateView view, NodeId node, Actor actor) {
-        Optional<TokenId> usableToken = view.node(node)
-                .map(Node::token)
-                .flatMap(view::token)
-                .filter(token -> USABLE_TOKEN_STATES.contains(
-                        token.stateAt(context.fabric().time())))
-                .map(Token::id);
-        if (usableToken.isEmpty()) {
-            return CompletableFuture.completedFuture(null);
-        }
-        RequestId requestId = new RequestId("remove:" + node + ":" + usableToken.get());
-        Command revoke = new Command.RevokeToken(usableToken.get(), false);
-        return context.fabric().submit(actor, requestId, revoke).thenAccept(CommandOutcome::orThrow);
-    }
-
-    /**
-     * Checks that the remaining managers have a quorum without this node. Otherwise they could commit nothing after the
-     * removal, not even a new manager. A retry after the node is gone is left to the command.
-     */
-    private void requireQuorumWithout(NodeId node) {
-        RaftMemberStatus log = context.fabric().log().status();
-        String member = node.equals(context.self()) ? log.self() : node.text();
-        if (log.voters().size() < 2
-                || !log.voters().contains(member)
-                || context.fabric().view().node(node).isEmpty()) {
-            return;
-        }
-        int remaining = log.voters().size() - 1;
-        long connected = log.voters().stream()
-                .filter(voter -> !voter.equals(member) && log.connected().contains(voter))
-                .count();
-        int quorum = remaining / 2 + 1;
-        if (connected < quorum) {
-            throw new ProblemDetailsException(
-                    409,
-                    ApiProblemType.QUORUM_AT_RISK,
-                    "removing this manager would lose quorum: " + connected + " of the " + remaining
-                            + " remaining voters are connected, " + quorum
-                            + " required; reconnect or remove the unreachable managers first");
-        }
     }
 
     private void rateLimitUpdate(Node node) {
@@ -383,6 +321,20 @@ final class NodeResource {
                 .submit(exchange.actor(), requestId, command.apply(node))
                 .thenApply(CommandOutcome::orThrow)
                 .thenApply(accepted -> node);
+    }
+
+    /** A method of {@link Membership} that changes one node. */
+    private interface NodeChange {
+        CompletionStage<NodeSummary> apply(Actor actor, RequestId request, NodeId node);
+    }
+
+    private void change(RestExchange exchange, NodeChange change) {
+        RequestId requestId = exchange.requestId();
+        respondWithNode(
+                exchange,
+                resolveId(exchange.pathParam("id"))
+                        .thenCompose(node -> change.apply(exchange.actor(), requestId, node))
+                        .thenApply(NodeSummary::id));
     }
 
     private void respondWithNode(RestExchange exchange, CompletionStage<NodeId> changed) {

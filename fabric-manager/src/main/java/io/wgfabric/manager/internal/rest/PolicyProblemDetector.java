@@ -28,7 +28,7 @@ final class PolicyProblemDetector {
         if (policy == null) {
             return null;
         }
-        Input input = new Input(policy, AccessPolicyResource.nodes(view), cluster.pools());
+        Input input = new Input(policy, PolicyEvaluator.activeNodes(view), cluster.pools());
         Result result = latest;
         if (result == null || !result.input().equals(input)) {
             result = new Result(input, evaluate(input));

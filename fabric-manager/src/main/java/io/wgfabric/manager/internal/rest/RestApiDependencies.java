@@ -4,7 +4,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
-import io.wgfabric.core.TokenIssuer;
+import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.internal.manager.ClusterKeyring;
 import io.wgfabric.core.internal.manager.NetmapPublisher;
 import io.wgfabric.core.internal.manager.PresharedKeyIssuer;
@@ -20,12 +20,17 @@ import io.wgfabric.manager.internal.relay.RelayKeyIssuer;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.time.InstantSource;
 
-/** The manager services on which the REST API depends. The clock gives the time on which the managers agree. */
+/**
+ * The manager services on which the REST API depends.
+ *
+ * @param api the facades that Java callers use; a resource makes a change through them if they offer it
+ * @param clock the time on which the managers agree
+ */
 public record RestApiDependencies(
         FabricStateReplica fabric,
         ClusterKeyring keyring,
         NodeJoinService admission,
-        TokenIssuer tokens,
+        EmbeddedFabric api,
         SealingKeyRotation sealing,
         SigningKeyRotation signing,
         PresharedKeyIssuer preshared,

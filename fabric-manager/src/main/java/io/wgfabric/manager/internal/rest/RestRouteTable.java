@@ -134,7 +134,7 @@ final class RestRouteTable {
         nodes = new NodeResource(context, support, broadcaster);
         tokens = new JoinTokenResource(context, support);
         status = new StatusResource(context, support);
-        addresses = new IpAddressResource(support);
+        addresses = new IpAddressResource(context, support);
         backups = new BackupResource(context, support);
         joins = new NodeJoinResource(context, support, auth, metrics);
         operators = new OperatorCredentialResource(context, support);

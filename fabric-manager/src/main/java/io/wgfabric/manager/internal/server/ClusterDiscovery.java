@@ -242,7 +242,8 @@ public final class ClusterDiscovery {
 
     private static CompletionStage<DiscoveryResponse> issueToken(
             DiscoveryRequest request, RestApiDependencies context) {
-        return context.tokens()
+        return context.api()
+                .tokens()
                 .issue(ACTOR, new RequestId(request.nonce()), CreateTokenRequest.of(NodeRole.MGMT, TOKEN_TTL, 1))
                 .thenApply(issued -> new DiscoveryResponse(null, issued.text(), null));
     }

@@ -16,7 +16,7 @@ import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.presence.OutdatedNetmapDetector;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.service.AgentlessDeviceService;
-import io.wgfabric.core.internal.service.DefaultTokenIssuer;
+import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
 import io.wgfabric.core.internal.service.NodeJoinService;
 import io.wgfabric.manager.internal.relay.Relay;
 import io.wgfabric.manager.internal.relay.RelayKeyIssuer;
@@ -185,12 +185,13 @@ public final class ManagerServer implements AutoCloseable {
         NodePresenceTracker presence = new NodePresenceTracker(new MonotonicClock(environment.clock()));
         fabric.onDatagram(presence::onGossip);
         Function<FabricStateView, Bytes> sealingKey = sealingKeyUpdater::keyFor;
+        NodeJoinService admission = new NodeJoinService(
+                fabric, keyring, netmaps, refusals, sealingKey, fabric.clock(), presence::isOffline);
         RestApiDependencies context = new RestApiDependencies(
                 fabric,
                 keyring,
-                new NodeJoinService(
-                        fabric, keyring, netmaps, refusals, sealingKey, fabric.clock(), presence::isOffline),
-                new DefaultTokenIssuer(fabric, keyring),
+                admission,
+                new DefaultEmbeddedFabric(fabric, keyring, netmaps, refusals, admission),
                 new SealingKeyRotation(fabric, sealingKey),
                 new SigningKeyRotation(fabric, keyring, sealingKey, fabric.clock()),
                 new PresharedKeyIssuer(fabric, sealingKey),
@@ -297,7 +298,7 @@ public final class ManagerServer implements AutoCloseable {
     }
 
     public TokenIssuer tokens() {
-        return context.tokens();
+        return context.api().tokens();
     }
 
     /** Returns this manager's replica of the cluster state. It is closed together with the server. */

@@ -177,12 +177,14 @@ class OperatorApiTest extends ManagerTestBase {
      */
     private void fakeVoters(List<String> others, Set<String> reachable) {
         manager.log.overrideStatus(actual -> {
+            // In a real cluster, the Raft member ID is the node ID.
+            String self = manager.context.self().text();
             TreeSet<String> voters = new TreeSet<>(others);
-            voters.add(actual.self());
+            voters.add(self);
             Set<String> connected = new TreeSet<>(reachable);
-            connected.add(actual.self());
+            connected.add(self);
             return new RaftMemberStatus(
-                    actual.self(),
+                    self,
                     actual.role(),
                     actual.leader(),
                     actual.generation(),

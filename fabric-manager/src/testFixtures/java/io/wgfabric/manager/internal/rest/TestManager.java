@@ -33,7 +33,7 @@ import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.presence.OutdatedNetmapDetector;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.service.AgentlessDeviceService;
-import io.wgfabric.core.internal.service.DefaultTokenIssuer;
+import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
 import io.wgfabric.core.internal.service.NodeJoinService;
 import io.wgfabric.core.internal.state.InternalCommand;
 import io.wgfabric.manager.internal.relay.RelayKeyIssuer;
@@ -109,12 +109,13 @@ final class TestManager implements AutoCloseable {
         NetmapPublisher netmaps = new NetmapPublisher(keyring::signer);
         RejectedRequestAuditor rejections = new RejectedRequestAuditor();
         NodePresenceTracker presence = new NodePresenceTracker(clock);
+        NodeJoinService admission = new NodeJoinService(
+                fabric, keyring, netmaps, rejections, view -> Bytes.of(sealingKey), clock, presence::isOffline);
         context = new RestApiDependencies(
                 fabric,
                 keyring,
-                new NodeJoinService(
-                        fabric, keyring, netmaps, rejections, view -> Bytes.of(sealingKey), clock, presence::isOffline),
-                new DefaultTokenIssuer(fabric, keyring),
+                admission,
+                new DefaultEmbeddedFabric(fabric, keyring, netmaps, rejections, admission),
                 new SealingKeyRotation(fabric, view -> Bytes.of(sealingKey)),
                 new SigningKeyRotation(fabric, keyring, view -> Bytes.of(sealingKey), clock),
                 new PresharedKeyIssuer(fabric, view -> Bytes.of(sealingKey)),
@@ -271,7 +272,8 @@ final class TestManager implements AutoCloseable {
     }
 
     TokenIssuer.IssuedToken issueToken(CreateTokenRequest request) {
-        return context.tokens()
+        return context.api()
+                .tokens()
                 .issue(Actor.system("test"), TestCluster.newRequestId(), request)
                 .toCompletableFuture()
                 .join();

@@ -6,6 +6,7 @@ import com.sun.source.doctree.DocTree;
 import com.sun.source.doctree.LinkTree;
 import com.sun.source.doctree.LiteralTree;
 import com.sun.source.doctree.TextTree;
+import com.sun.source.doctree.ValueTree;
 import io.wgfabric.api.internal.ClusterLimits;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
@@ -38,11 +39,10 @@ final class JavadocMarkdown {
             return "`" + code.getBody().getBody().strip().replaceAll("\\s+", " ") + "`";
         }
         if (part instanceof LinkTree link) {
-            String target = link.getReference().getSignature();
-            String name = target.replaceFirst(".*[.#]", "");
-            return name.matches("[A-Z0-9_]+")
-                    ? constant(target.contains("ClusterLimits#") ? ClusterLimits.class : owner, name)
-                    : "`" + name + "`";
+            return renderReference(link.getReference().getSignature(), owner);
+        }
+        if (part instanceof ValueTree value) {
+            return renderReference(value.getReference().getSignature(), owner);
         }
         return switch (part.toString()) {
             case "<ul>", "</ul>" -> "\n";
@@ -68,5 +68,12 @@ final class JavadocMarkdown {
         long count = duration.dividedBy(unit.getDuration());
         String plural = count + " " + unit.name().toLowerCase(Locale.ROOT);
         return count == 1 ? plural.replaceFirst("s$", "") : plural;
+    }
+
+    private static String renderReference(String target, Class<?> owner) {
+        String name = target.replaceFirst(".*[.#]", "");
+        return name.matches("[A-Z0-9_]+")
+                ? constant(target.contains("ClusterLimits#") ? ClusterLimits.class : owner, name)
+                : "`" + name + "`";
     }
 }

@@ -1,0 +1,93 @@
+package io.wgfabric.core;
+
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.NodeSummary;
+import io.wgfabric.api.security.Actor;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads and changes the nodes of the cluster. Thread-safe.
+ *
+ * <p>A change returns the node as it is at or after that change. It is rejected with {@code NODE_UNKNOWN} if there is no
+ * such node. See {@link EmbeddedFabric} for request IDs and errors.
+ */
+public interface Membership {
+
+    /** Returns all nodes, including managers and devices, ordered by ID. */
+    CompletionStage<List<NodeSummary>> list();
+
+    /** Returns all nodes from this manager's copy of the state. Needs no quorum, so the result may be stale. */
+    List<NodeSummary> listLocal();
+
+    /** Returns the node with an ID, if there is one. */
+    CompletionStage<Optional<NodeSummary>> find(NodeId node);
+
+    /** Returns the node with a name, if there is one. */
+    CompletionStage<Optional<NodeSummary>> find(NodeName name);
+
+    /**
+     * Approves a pending node, or the name that a node chose for itself. Policies, reservations and DNS records can
+     * refer only to approved names.
+     */
+    CompletionStage<NodeSummary> approve(Actor actor, RequestId request, NodeId node);
+
+    /**
+     * Removes a node from every other node's configuration until it is released. Rejected for a pending node and for
+     * the last active manager.
+     *
+     * @param reason a note for the audit log, of 1 to {@value ClusterLimits#MAX_REASON_LENGTH} characters
+     * @param duration the time after which the node is released, from 1 second to 366 days; null for no expiry
+     */
+    CompletionStage<NodeSummary> quarantine(
+            Actor actor, RequestId request, NodeId node, String reason, @Nullable Duration duration);
+
+    /** Releases a node from quarantine. */
+    CompletionStage<NodeSummary> release(Actor actor, RequestId request, NodeId node);
+
+    /** Renames a node, and moves its address reservations to the new name, which counts as approved. */
+    CompletionStage<NodeSummary> rename(Actor actor, RequestId request, NodeId node, NodeName name);
+
+    /**
+     * Replaces all tags of a node.
+     *
+     * @param tags at most {@value ClusterLimits#MAX_TAGS} tags, each of 1 to {@value ClusterLimits#MAX_TAG_LENGTH}
+     *     printable ASCII characters without spaces
+     */
+    CompletionStage<NodeSummary> setTags(Actor actor, RequestId request, NodeId node, Set<String> tags);
+
+    /** Sets whether a node forwards traffic between other nodes. A hub needs a reachable endpoint. */
+    CompletionStage<NodeSummary> setHub(Actor actor, RequestId request, NodeId node, boolean hub);
+
+    /**
+     * Sets which of a node's advertised subnet routes are approved. Routes that are not listed lose their approval.
+     *
+     * @param sameSite whether routes that overlap those of other nodes lead to the same site, so that this node can be
+     *     their standby
+     */
+    CompletionStage<NodeSummary> approveRoutes(
+            Actor actor, RequestId request, NodeId node, List<Prefix> routes, boolean sameSite);
+
+    /**
+     * Starts a rotation of a node's WireGuard keys. Rejected for a device, an inactive node and a node that is already
+     * rotating.
+     */
+    CompletionStage<NodeSummary> rotateKeys(Actor actor, RequestId request, NodeId node);
+
+    /**
+     * Permanently removes a node. Rejected with {@code LAST_MANAGER} for the last active manager, and with {@code
+     * QUORUM_AT_RISK} if too few of the remaining managers are connected.
+     *
+     * @param reason a note for the audit log, of at most {@value ClusterLimits#MAX_REASON_LENGTH} characters
+     * @param keepToken false to also revoke the node's join token, so that the node cannot join again
+     */
+    CompletionStage<Void> remove(Actor actor, RequestId request, NodeId node, String reason, boolean keepToken);
+}

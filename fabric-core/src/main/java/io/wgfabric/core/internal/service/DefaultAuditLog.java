@@ -1,0 +1,33 @@
+package io.wgfabric.core.internal.service;
+
+import io.wgfabric.api.AuditEntry;
+import io.wgfabric.api.AuditLogCursor;
+import io.wgfabric.api.EventBatch;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.core.AuditLog;
+import io.wgfabric.core.internal.replica.FabricStateReplica;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/** Reads the audit log from the replicated state. */
+final class DefaultAuditLog implements AuditLog {
+    private final FabricStateReplica fabric;
+    private final RequestExecutor requests;
+
+    DefaultAuditLog(FabricStateReplica fabric, RequestExecutor requests) {
+        this.fabric = fabric;
+        this.requests = requests;
+    }
+
+    @Override
+    public CompletionStage<List<AuditEntry>> entries() {
+        return requests.read(FabricStateView::audit);
+    }
+
+    @Override
+    public CompletableFuture<EventBatch> changesAfter(AuditLogCursor cursor) {
+        return fabric.changesAfter(Objects.requireNonNull(cursor, "cursor"));
+    }
+}

@@ -1,0 +1,185 @@
+package io.wgfabric.core.internal.service;
+
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.Token;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.NodeSummary;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.Membership;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.log.RaftMemberStatus;
+import io.wgfabric.core.internal.replica.FabricStateReplica;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/** Manages nodes through the commands of the state machine. */
+final class DefaultMembership implements Membership {
+    private static final Set<Token.State> USABLE_TOKEN_STATES =
+            EnumSet.of(Token.State.VALID, Token.State.NOT_YET_VALID);
+
+    private final FabricStateReplica fabric;
+    private final RequestExecutor requests;
+
+    DefaultMembership(FabricStateReplica fabric, RequestExecutor requests) {
+        this.fabric = fabric;
+        this.requests = requests;
+    }
+
+    @Override
+    public CompletionStage<List<NodeSummary>> list() {
+        return requests.read(DefaultMembership::summaries);
+    }
+
+    @Override
+    public List<NodeSummary> listLocal() {
+        return summaries(fabric.view());
+    }
+
+    @Override
+    public CompletionStage<Optional<NodeSummary>> find(NodeId node) {
+        Objects.requireNonNull(node, "node");
+        return requests.read(view -> view.node(node).map(Node::toSummary));
+    }
+
+    @Override
+    public CompletionStage<Optional<NodeSummary>> find(NodeName name) {
+        Objects.requireNonNull(name, "name");
+        return requests.read(view -> view.node(name).map(Node::toSummary));
+    }
+
+    @Override
+    public CompletionStage<NodeSummary> approve(Actor actor, RequestId request, NodeId node) {
+        return update(actor, request, node, new Command.ApproveNode(node));
+    }
+
+    @Override
+    public CompletionStage<NodeSummary> quarantine(
+            Actor actor, RequestId request, NodeId node, String reason, @Nullable Duration duration) {
+        if (reason.isBlank()) {
+            return CompletableFuture.failedFuture(
+                    RequestExecutor.rejection(Reason.INVALID, "field 'reason' is required to quarantine a node"));
+        }
+        return update(actor, request, node, new Command.QuarantineNode(node, reason, duration));
+    }
+
+    @Override
+    public CompletionStage<NodeSummary> release(Actor actor, RequestId request, NodeId node) {
+        return update(actor, request, node, new Command.ReleaseNode(node));
+    }
+
+    @Override
+    public CompletionStage<NodeSummary> rename(Actor actor, RequestId request, NodeId node, NodeName name) {
+        return update(actor, request, node, new Command.RenameNode(node, name));
+    }
+
+    @Override
+    public CompletionStage<NodeSummary> setTags(Actor actor, RequestId request, NodeId node, Set<String> tags) {
+        return update(actor, request, node, new Command.TagNode(node, new TreeSet<>(tags)));
+    }
+
+    @Override
+    public CompletionStage<NodeSummary> setHub(Actor actor, RequestId request, NodeId node, boolean hub) {
+        return update(actor, request, node, new Command.SetHub(node, hub));
+    }
+
+    @Override
+    public CompletionStage<NodeSummary> approveRoutes(
+            Actor actor, RequestId request, NodeId node, List<Prefix> routes, boolean sameSite) {
+        return update(actor, request, node, new Command.ApproveRoutes(node, routes, sameSite));
+    }
+
+    @Override
+    public CompletionStage<NodeSummary> rotateKeys(Actor actor, RequestId request, NodeId node) {
+        return update(actor, request, node, new Command.RotateNodeKey(node));
+    }
+
+    @Override
+    public CompletionStage<Void> remove(Actor actor, RequestId request, NodeId node, String reason, boolean keepToken) {
+        Objects.requireNonNull(actor, "actor");
+        Objects.requireNonNull(request, "request");
+        Command remove = new Command.RemoveNode(node, reason);
+        return requests.execute(() -> {
+            requireQuorumWithout(node);
+            // A removal that will be rejected must leave the token as it is.
+            CompletionStage<Void> revocation = keepToken
+                    ? CompletableFuture.completedFuture(null)
+                    : fabric.dryRun(actor, request, remove)
+                            .thenCompose(outcome -> outcome instanceof CommandOutcome.Accepted
+                                    ? revokeTokenOf(fabric.view(), node, actor)
+                                    : CompletableFuture.completedFuture(null));
+            return revocation
+                    .thenCompose(ignored -> fabric.submit(actor, request, remove))
+                    .thenAcceptAsync(CommandOutcome::orThrow, fabric.workers());
+        });
+    }
+
+    private CompletionStage<Void> revokeTokenOf(FabricStateView view, NodeId node, Actor actor) {
+        Optional<TokenId> usableToken = view.node(node)
+                .map(Node::token)
+                .flatMap(view::token)
+                .filter(token -> USABLE_TOKEN_STATES.contains(token.stateAt(fabric.time())))
+                .map(Token::id);
+        if (usableToken.isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        RequestId requestId = new RequestId("remove:" + node + ":" + usableToken.get());
+        Command revoke = new Command.RevokeToken(usableToken.get(), false);
+        return fabric.submit(actor, requestId, revoke).thenAccept(CommandOutcome::orThrow);
+    }
+
+    /**
+     * Checks that the remaining managers have a quorum without this node. Otherwise they could commit nothing after the
+     * removal, not even a new manager. A retry after the node is gone is left to the command.
+     */
+    private void requireQuorumWithout(NodeId node) {
+        RaftMemberStatus log = fabric.log().status();
+        String member = node.text();
+        if (log.voters().size() < 2
+                || !log.voters().contains(member)
+                || fabric.view().node(node).isEmpty()) {
+            return;
+        }
+        int remaining = log.voters().size() - 1;
+        long connected = log.voters().stream()
+                .filter(voter -> !voter.equals(member) && log.connected().contains(voter))
+                .count();
+        int quorum = remaining / 2 + 1;
+        if (connected < quorum) {
+            throw RequestExecutor.rejection(
+                    Reason.QUORUM_AT_RISK,
+                    "removing this manager would lose quorum: " + connected + " of the " + remaining
+                            + " remaining voters are connected, " + quorum
+                            + " required; reconnect or remove the unreachable managers first");
+        }
+    }
+
+    private CompletionStage<NodeSummary> update(Actor actor, RequestId request, NodeId node, Command command) {
+        return requests.write(
+                actor,
+                request,
+                () -> command,
+                view -> view.node(node)
+                        .map(Node::toSummary)
+                        .orElseThrow(() -> RequestExecutor.rejection(
+                                Reason.NODE_UNKNOWN, "node " + node + " was changed, but has since been removed")));
+    }
+
+    private static List<NodeSummary> summaries(FabricStateView view) {
+        return view.nodes().stream().map(Node::toSummary).toList();
+    }
+}

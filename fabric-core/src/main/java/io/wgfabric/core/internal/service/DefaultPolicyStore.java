@@ -1,0 +1,78 @@
+package io.wgfabric.core.internal.service;
+
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.PolicyStore;
+import io.wgfabric.core.internal.access.PolicyEvaluator;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.command.Event;
+import io.wgfabric.core.internal.replica.FabricStateReplica;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/** Tests an access policy against the current nodes, and stores it in the replicated state. */
+final class DefaultPolicyStore implements PolicyStore {
+    private final FabricStateReplica fabric;
+    private final RequestExecutor requests;
+
+    DefaultPolicyStore(FabricStateReplica fabric, RequestExecutor requests) {
+        this.fabric = fabric;
+        this.requests = requests;
+    }
+
+    @Override
+    public CompletionStage<Optional<AccessPolicy>> get() {
+        return requests.read(view -> view.cluster().flatMap(Cluster::accessPolicy));
+    }
+
+    @Override
+    public CompletionStage<Integer> set(Actor actor, RequestId request, AccessPolicy policy, boolean mergeTenants) {
+        Objects.requireNonNull(policy, "policy");
+        return store(actor, request, policy, mergeTenants);
+    }
+
+    @Override
+    public CompletionStage<Integer> remove(Actor actor, RequestId request, boolean mergeTenants) {
+        return store(actor, request, null, mergeTenants);
+    }
+
+    private CompletionStage<Integer> store(
+            Actor actor, RequestId request, @Nullable AccessPolicy policy, boolean mergeTenants) {
+        Objects.requireNonNull(actor, "actor");
+        Objects.requireNonNull(request, "request");
+        return requests.execute(() -> {
+            if (policy != null) {
+                requirePassingTests(policy);
+            }
+            return fabric.submit(actor, request, new Command.SetPolicy(policy, mergeTenants))
+                    .thenApplyAsync(DefaultPolicyStore::version, fabric.workers());
+        });
+    }
+
+    private void requirePassingTests(AccessPolicy policy) {
+        policy.inputError().ifPresent(error -> {
+            throw RequestExecutor.rejection(Reason.INVALID, error.toString());
+        });
+        List<String> failures = new PolicyEvaluator(policy, PolicyEvaluator.activeNodes(fabric.view())).runTests();
+        if (!failures.isEmpty()) {
+            throw RequestExecutor.rejection(
+                    Reason.INVALID,
+                    "access policy failed its tests and was not applied: " + String.join("; ", failures));
+        }
+    }
+
+    private static int version(CommandOutcome outcome) {
+        return outcome.orThrow().events().stream()
+                .filter(Event.PolicySet.class::isInstance)
+                .map(event -> ((Event.PolicySet) event).number())
+                .findFirst()
+                .orElseThrow();
+    }
+}
