@@ -3,7 +3,7 @@ package io.wgfabric.cli;
 import static java.util.stream.Collectors.joining;
 
 import io.wgfabric.agent.internal.Agent;
-import io.wgfabric.agent.internal.HostAgentLauncher;
+import io.wgfabric.agent.internal.launcher.HostAgentLauncher;
 import io.wgfabric.agent.internal.system.DefaultNodeName;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
@@ -68,7 +68,8 @@ abstract class AgentCommand implements Callable<Integer> {
     int runUserspace(LocalNodeStore store, UserspaceDaemon daemon, List<String> managers, String message)
             throws IOException, InterruptedException {
         Agent agent = daemon.start(managers, nodeOptions::println);
-        return agentOptions.supervise(store, agent, daemon, () -> nodeOptions.println(message), nodeOptions.out());
+        return agentOptions.supervise(
+                store, agent, daemon.node().localApi(), daemon, () -> nodeOptions.println(message), nodeOptions.out());
     }
 
     /** Parses the arguments after {@code fabric peer}. Needs at least one. Empty if only picocli can parse them. */

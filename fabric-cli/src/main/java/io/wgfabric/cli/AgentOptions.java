@@ -2,7 +2,10 @@ package io.wgfabric.cli;
 
 import io.wgfabric.agent.internal.Agent;
 import io.wgfabric.agent.internal.ClusterLeaveClient;
+import io.wgfabric.agent.internal.local.AgentApi;
 import io.wgfabric.cli.support.FastArgParser;
+import io.wgfabric.protocol.internal.local.LocalApiMethod;
+import io.wgfabric.protocol.internal.local.LocalApiServer;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import java.io.Closeable;
 import java.io.IOException;
@@ -36,26 +39,36 @@ final class AgentOptions {
     int runAgent(LocalNodeStore store, List<String> managers, boolean leaveOnStop, PrintWriter out)
             throws IOException, InterruptedException {
         Agent agent = Agent.start(store, managers);
+        var localApi = new LocalApiServer(store.apiSocket());
+        localApi.start();
+        AgentApi.register(localApi, agent, store);
         Closeable shutdown = () -> {
+            localApi.close();
             agent.close();
             if (leaveOnStop) {
                 leave(store);
             }
         };
-        return supervise(store, agent, shutdown, () -> {}, out);
+        return supervise(store, agent, localApi, shutdown, () -> {}, out);
     }
 
     /** Waits until the process is stopped or the node is removed. {@code shutdown} runs when the process exits. */
-    int supervise(LocalNodeStore store, Agent agent, Closeable shutdown, Runnable onReady, PrintWriter out)
+    int supervise(
+            LocalNodeStore store,
+            Agent agent,
+            LocalApiServer localApi,
+            Closeable shutdown,
+            Runnable onReady,
+            PrintWriter out)
             throws InterruptedException {
         if (metricsFile != null) {
             agent.exportMetrics(metricsFile);
         }
-        Runnable stopCommandServer = LocalCliSocketServer.start(
-                store.directory(),
-                command -> command instanceof PeerCommand.StatusCommand status && status.bindTo(store));
+        localApi.register(
+                LocalApiMethod.RUN_COMMAND,
+                new ForwardedCommandHandler(
+                        command -> command instanceof PeerCommand.StatusCommand status && status.bindTo(store)));
         Runnable stop = () -> {
-            stopCommandServer.run();
             try {
                 shutdown.close();
             } catch (IOException e) {

@@ -1,45 +1,46 @@
 package io.wgfabric.cli;
 
-import static io.wgfabric.cli.LocalCliSocketConnection.SEPARATOR;
-import static io.wgfabric.cli.LocalCliSocketConnection.buildId;
+import static io.wgfabric.protocol.internal.local.LocalApiConnection.SEPARATOR;
 
 import io.wgfabric.agent.internal.StartupClassPreloader;
-import io.wgfabric.cli.LocalCliSocketConnection.Frame;
-import io.wgfabric.cli.LocalCliSocketConnection.FrameType;
 import io.wgfabric.cli.output.Terminal;
 import io.wgfabric.cli.support.ApiClientOptions;
 import io.wgfabric.cli.support.PeerDataDirectory;
 import io.wgfabric.protocol.internal.BuildVersion;
 import io.wgfabric.protocol.internal.crypto.NativeCryptoInstaller;
 import io.wgfabric.protocol.internal.crypto.TlsContexts;
+import io.wgfabric.protocol.internal.local.LocalApiConnection;
+import io.wgfabric.protocol.internal.local.LocalApiConnection.Frame;
+import io.wgfabric.protocol.internal.local.LocalApiConnection.FrameType;
+import io.wgfabric.protocol.internal.local.LocalApiMethod;
 import io.wgfabric.protocol.internal.storage.NodeDataFileName;
 import java.io.IOException;
 import java.io.ObjectInputFilter;
 import java.io.PrintStream;
-import java.net.UnixDomainSocketAddress;
-import java.nio.channels.SocketChannel;
+import java.net.URL;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The entry point of the {@code fabric} command. Starting a JVM takes longer than most commands, so they are delegated
- * to the node running on this host ({@link LocalCliSocketServer}) if possible. To start quickly, this class loads few
+ * to the node running on this host ({@link ForwardedCommandHandler}) if possible. To start quickly, this class loads few
  * classes and uses no lambdas.
  */
 public final class FabricMain {
     /** How long the CLI waits for the local daemon to accept a forwarded command. The CLI then runs it itself. */
-    private static final long READY_TIMEOUT_SECONDS = 1;
+    private static final Duration READY_TIMEOUT = Duration.ofSeconds(1);
 
     /**
      * How long the CLI waits for output from the local daemon. This is long enough for a forwarded command to try all
      * managers.
      */
-    private static final long IDLE_TIMEOUT_SECONDS = 300;
+    private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(5);
 
     private static final int NOT_HANDLED = -1;
 
@@ -91,6 +92,13 @@ public final class FabricMain {
         return "fabric " + BuildVersion.text();
     }
 
+    /** Identifies this build by its JAR path. A node of another build must not run commands, as output could differ. */
+    static String buildId() {
+        URL jar = FabricMain.class.getProtectionDomain().getCodeSource().getLocation();
+        // On Java 25, classes from a CDS archive have no location if the installation was moved.
+        return jar == null ? BuildVersion.text() : jar.getPath();
+    }
+
     private static int delegate(List<String> arguments) {
         boolean started = false;
         try {
@@ -98,17 +106,14 @@ public final class FabricMain {
             if (socket == null || !Files.exists(socket)) {
                 return NOT_HANDLED;
             }
-            try (LocalCliSocketConnection connection =
-                    new LocalCliSocketConnection(SocketChannel.open(UnixDomainSocketAddress.of(socket)))) {
-                Terminal terminal = Terminal.current();
-                LocalCliSocketConnection.Watchdog watchdog = connection.closeAfter(READY_TIMEOUT_SECONDS);
-                String capabilities = (terminal.stdoutIsTty ? "1" : "0")
-                        + (terminal.stdinIsTty ? "1" : "0")
-                        + (terminal.colorEnabled ? "1" : "0");
-                String joinedArguments = String.join(SEPARATOR, arguments);
-                connection.send(FrameType.COMMAND, String.join(SEPARATOR, buildId(), capabilities, joinedArguments));
-                connection.expect(FrameType.READY);
-                watchdog.cancel();
+            Terminal terminal = Terminal.current();
+            String capabilities = (terminal.stdoutIsTty ? "1" : "0")
+                    + (terminal.stdinIsTty ? "1" : "0")
+                    + (terminal.colorEnabled ? "1" : "0");
+            String request = String.join(SEPARATOR, buildId(), capabilities, String.join(SEPARATOR, arguments));
+            try (var connection = LocalApiConnection.open(socket, LocalApiMethod.RUN_COMMAND, request, READY_TIMEOUT)) {
+                connection.receive().require(FrameType.READY);
+                connection.cancelTimeout();
                 connection.send(FrameType.PROCEED, "");
                 started = true;
                 return relayIo(connection, terminal);
@@ -133,7 +138,7 @@ public final class FabricMain {
         Path dataDir = dataOption == null ? null : Path.of(dataOption);
         boolean local = arguments.get(0).equals("peer")
                 || ApiClientOptions.operatorFile(optionValue(arguments, "--context"), dataDir) == null;
-        return local ? NodeDataFileName.COMMAND_SOCKET.in(PeerDataDirectory.find(dataDir)) : null;
+        return local ? NodeDataFileName.API_SOCKET.in(PeerDataDirectory.findAgent(dataDir)) : null;
     }
 
     private static @Nullable String optionValue(List<String> arguments, String name) {
@@ -148,12 +153,12 @@ public final class FabricMain {
         return null;
     }
 
-    private static int relayIo(LocalCliSocketConnection connection, Terminal terminal) throws IOException {
+    private static int relayIo(LocalApiConnection connection, Terminal terminal) throws IOException {
         while (true) {
-            LocalCliSocketConnection.Watchdog watchdog = connection.closeAfter(IDLE_TIMEOUT_SECONDS);
+            connection.closeAfter(IDLE_TIMEOUT);
             Frame frame = connection.receive();
-            watchdog.cancel();
-            if (frame.type() == FrameType.EXIT) {
+            connection.cancelTimeout();
+            if (frame.type() == FrameType.RESULT) {
                 return Integer.parseInt(frame.text());
             } else if (frame.type() == FrameType.READ_LINE) {
                 connection.send(FrameType.LINE, terminal.readLine());

@@ -4,12 +4,12 @@ import static io.wgfabric.cli.RootCommand.utf8Writer;
 import static io.wgfabric.cli.output.TableCellFormatter.bytes;
 
 import io.wgfabric.agent.internal.ClusterLeaveClient;
-import io.wgfabric.agent.internal.ExitNodeSelector;
-import io.wgfabric.agent.internal.HostSettingsStore;
-import io.wgfabric.agent.internal.LocalNodeStatus;
 import io.wgfabric.agent.internal.NodeClientFactory;
+import io.wgfabric.agent.internal.local.AgentApiClient;
+import io.wgfabric.agent.internal.local.ExitNodeSelector;
+import io.wgfabric.agent.internal.local.LocalNodeStatus;
+import io.wgfabric.agent.internal.settings.HostSettingsStore;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.internal.TunnelStatus;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.cli.admin.NodeCommand;
@@ -20,8 +20,6 @@ import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.support.FastArgParser;
 import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.cli.support.PeerDataDirectory;
-import io.wgfabric.cli.userspace.NodeStatusClient;
-import io.wgfabric.manager.internal.storage.DataDirectory;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
@@ -84,27 +82,8 @@ final class PeerCommand {
                         .toList();
     }
 
-    /** Returns whether the node in a data directory is known to be stopped. */
-    static boolean isStopped(LocalNodeStore store) throws IOException {
-        return runsInUserspace(store)
-                ? new NodeStatusClient(store).isStopped()
-                : LocalCliSocketServer.isStopped(store.directory());
-    }
-
-    static LocalNodeStatus readStatus(LocalNodeStore store, boolean agentRunning, boolean probe) throws IOException {
-        return runsInUserspace(store)
-                ? new NodeStatusClient(store).status(agentRunning, probe)
-                : LocalNodeStatus.read(store, agentRunning, probe);
-    }
-
     private static boolean runsInUserspace(LocalNodeStore store) throws IOException {
         return store.hasJoined() && store.identity().runsInUserspace();
-    }
-
-    private static void reloadUserspaceNode(LocalNodeStore store) throws IOException {
-        if (runsInUserspace(store)) {
-            new NodeStatusClient(store).reloadSettings();
-        }
     }
 
     /** Options and output streams shared by the commands that act on the local node's data directory. */
@@ -129,8 +108,7 @@ final class PeerCommand {
 
         /** Returns the store of this host's agent, which a manager keeps in a subdirectory. */
         LocalNodeStore agentStore() {
-            LocalNodeStore managerStore = new LocalNodeStore(DataDirectory.nodeDirectory(store().directory()));
-            return managerStore.hasJoined() ? managerStore : store();
+            return new LocalNodeStore(PeerDataDirectory.findAgent(dataDir));
         }
 
         void readOptions(FastArgParser parser) {
@@ -187,14 +165,8 @@ final class PeerCommand {
 
         @Override
         public Integer call() throws IOException {
-            LocalNodeStore store = runningNode == null ? nodeOptions.store() : runningNode;
-            boolean stopped = store.identity().role() == NodeRole.PEER && isStopped(store);
-            LocalNodeStatus observed = readStatus(store, !stopped, probe);
-            LocalNodeStatus status = stopped
-                    ? observed.withWarning("the agent is not running, so this node "
-                            + (runsInUserspace(store) ? "passes no traffic" : "gets no updates")
-                            + "; start it with 'fabric peer run'")
-                    : observed;
+            LocalNodeStore store = runningNode == null ? nodeOptions.agentStore() : runningNode;
+            LocalNodeStatus status = new AgentApiClient(store).status(probe);
             printer.printValue(status, () -> format(status, Instant.now(), printer.isWide()));
             return 0;
         }
@@ -363,6 +335,7 @@ final class PeerCommand {
                     .call("PUT", "/v1/nodes/" + identity.node() + "/advertised-routes", body, String.class);
             new HostSettingsStore(store).saveRoutesWithoutSnat(withoutSnat);
             new HostSettingsStore(store).saveAdvertisedRoutes(body.routes());
+            new AgentApiClient(store).reloadSettings();
             NodeName name = identity.name();
             if (advertised.isEmpty()) {
                 nodeOptions.println(name + " advertises no routes.");
@@ -447,7 +420,7 @@ final class PeerCommand {
             LocalNodeStore store = nodeOptions.agentStore();
             NodeName name = store.identity().name();
             new HostSettingsStore(store).saveDeclinedRoutes(declined);
-            reloadUserspaceNode(store);
+            new AgentApiClient(store).reloadSettings();
             nodeOptions.println(
                     declined.isEmpty()
                             ? name + " declines no routes."
@@ -476,14 +449,12 @@ final class PeerCommand {
             LocalNodeStore store = nodeOptions.store();
             if (node.equals("off")) {
                 ExitNodeSelector.clear(store);
-                reloadUserspaceNode(store);
                 nodeOptions.println(
                         runsInUserspace(store)
                                 ? "Exit node disabled; this peer no longer reaches the internet."
                                 : "Exit node disabled; this host uses its own default route.");
             } else if (runsInUserspace(store)) {
                 var exitNode = ExitNodeSelector.select(store, node);
-                reloadUserspaceNode(store);
                 nodeOptions.println("This peer's proxies and forwards now reach the internet through " + exitNode.name()
                         + ". The host's other traffic is unaffected.");
             } else {
@@ -514,11 +485,13 @@ final class PeerCommand {
             if (!setting.equals("on") && !setting.equals("off")) {
                 throw new IllegalArgumentException("the hosts-file setting must be 'on' or 'off'");
             }
-            if (runsInUserspace(nodeOptions.store())) {
+            LocalNodeStore store = nodeOptions.agentStore();
+            if (runsInUserspace(store)) {
                 throw new IOException("a userspace peer never changes /etc/hosts or the system resolver; let "
                         + "its proxy resolve node names, e.g. with a socks5h:// URL");
             }
-            new HostSettingsStore(nodeOptions.store()).saveDnsEnabled(setting.equals("on"));
+            new HostSettingsStore(store).saveDnsEnabled(setting.equals("on"));
+            new AgentApiClient(store).reloadSettings();
             nodeOptions.println(
                     setting.equals("on")
                             ? "The agent will maintain node names in /etc/hosts."
@@ -572,12 +545,11 @@ final class PeerCommand {
         }
 
         private static void forceLeave(LocalNodeStore store) throws IOException {
-            if (runsInUserspace(store) && !isStopped(store)) {
-                throw new IOException("this userspace peer is running; stop it first");
-            }
-            if (LocalCliSocketServer.isListening(store.directory())) {
-                throw new IOException("the agent is running and would bring the tunnel back"
-                        + " up; stop it first: systemctl stop fabric-agent");
+            if (new AgentApiClient(store).isRunning()) {
+                throw new IOException(
+                        runsInUserspace(store)
+                                ? "this userspace peer is running; stop it first"
+                                : "the agent is running and would bring the tunnel back up; stop it first: systemctl stop fabric-agent");
             }
             ClusterLeaveClient.tearDown(store);
             store.erase();

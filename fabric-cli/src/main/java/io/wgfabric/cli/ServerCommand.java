@@ -29,6 +29,7 @@ import io.wgfabric.manager.internal.server.ManagerServer;
 import io.wgfabric.manager.internal.server.ReplicatedLogFactory;
 import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.protocol.internal.crypto.NativeCryptoInstaller;
+import io.wgfabric.protocol.internal.local.LocalApiMethod;
 import io.wgfabric.protocol.internal.node.AgentLauncher;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -123,15 +124,16 @@ final class ServerCommand {
                 return 0;
             }
             var access = new ManagerApiClientFactory.CachingClientProvider(options.dataDir());
-            Runnable stopCommandServer =
-                    LocalCliSocketServer.start(options.dataDir(), command -> shareClient(access, command));
-            Thread shutdownHook = new Thread(() -> stop(server, stopCommandServer), "fabric-stop");
+            server.localApi()
+                    .register(
+                            LocalApiMethod.RUN_COMMAND,
+                            new ForwardedCommandHandler(command -> shareClient(access, command)));
+            Thread shutdownHook = new Thread(() -> stop(server), "fabric-stop");
             Runtime.getRuntime().addShutdownHook(shutdownHook);
             printStartupMessage(server, options, out);
             out.flush();
             IdleHeapShrinker.start();
             boolean removed = server.awaitStop();
-            stopCommandServer.run();
             Throwable failure = server.haltCause();
             if (removed) {
                 printError(err, "this manager was removed from the cluster; its data directory can no longer be used");
@@ -176,8 +178,9 @@ final class ServerCommand {
         }
 
         /** Shuts down the manager process with exit status 0. By default, a signal causes a nonzero status. */
-        private static void stop(ManagerServer server, Runnable stopCommandServer) {
-            stopCommandServer.run();
+        private static void stop(ManagerServer server) {
+            // First, so that no command is forwarded to a manager that is stopping.
+            server.localApi().close();
             server.close();
             System.out.flush();
             System.err.flush();

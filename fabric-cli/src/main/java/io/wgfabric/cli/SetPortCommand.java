@@ -1,11 +1,10 @@
 package io.wgfabric.cli;
 
-import io.wgfabric.agent.internal.LocalNodeStatus;
 import io.wgfabric.agent.internal.NodeClientFactory;
+import io.wgfabric.agent.internal.local.AgentApiClient;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.cli.PeerCommand.LocalNodeOptions;
-import io.wgfabric.cli.userspace.NodeStatusClient;
 import io.wgfabric.manager.client.model.NodeInfo;
 import io.wgfabric.manager.internal.storage.DataDirectory;
 import io.wgfabric.peer.internal.node.UserspaceSettings;
@@ -66,14 +65,15 @@ final class SetPortCommand implements Callable<Integer> {
                 .orElseThrow(() -> new IOException("this node is not an active member; see 'fabric node list'"));
         requireUsable(ports, netmap, self, heldPorts(store));
 
-        boolean stopped = PeerCommand.isStopped(nodeOptions.store());
+        var agent = new AgentApiClient(store);
+        boolean stopped = !agent.isRunning();
         if (stopped) {
             save(store, ports);
         } else {
             saveAndPublish(store, ports);
-            awaitListening(store);
+            awaitListening(agent);
             // This pings the peers in use. Those with a static path learn the new port only from a packet.
-            var unused = PeerCommand.readStatus(store, true, false);
+            var unused = agent.status(false);
         }
         if (identity.runsInUserspace()) {
             UserspaceSettings.load(store).withFixedPorts().save(store);
@@ -83,16 +83,10 @@ final class SetPortCommand implements Callable<Integer> {
         return 0;
     }
 
-    private static int listenPort(LocalNodeStore store) throws IOException {
-        return store.identity().runsInUserspace()
-                ? new NodeStatusClient(store).listenPort()
-                : LocalNodeStatus.listenPort(store);
-    }
-
     /** Returns the ports that the node itself occupies. A userspace node also reserves its spare port. */
     private static List<Integer> heldPorts(LocalNodeStore store) throws IOException {
         IdentityStore.Identity identity = store.identity();
-        int main = listenPort(store);
+        int main = new AgentApiClient(store).listenPort();
         return main != 0 && identity.runsInUserspace() ? List.of(main, identity.sparePort()) : List.of(main);
     }
 
@@ -133,9 +127,9 @@ final class SetPortCommand implements Callable<Integer> {
         }
     }
 
-    private void awaitListening(LocalNodeStore store) throws IOException, InterruptedException {
+    private void awaitListening(AgentApiClient agent) throws IOException, InterruptedException {
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
-        while (listenPort(store) != port) {
+        while (agent.listenPort() != port) {
             if (System.nanoTime() - deadline > 0) {
                 throw new IOException(
                         "port " + port + " is set, but the interface does not use it yet; run 'fabric doctor'");

@@ -4,7 +4,7 @@ import static io.wgfabric.cli.CapturedCliResult.assertExitCode;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.internal.LocalNodeStatus;
+import io.wgfabric.agent.internal.local.LocalNodeStatus;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;

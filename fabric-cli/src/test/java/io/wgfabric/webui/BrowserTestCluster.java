@@ -22,6 +22,7 @@ import io.wgfabric.manager.internal.server.TestCluster;
 import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.crypto.PrivateKey;
+import io.wgfabric.protocol.internal.local.LocalApiServer;
 import io.wgfabric.protocol.internal.node.AgentLauncher;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import java.io.IOException;
@@ -96,7 +97,8 @@ final class BrowserTestCluster implements AutoCloseable {
         public void tearDown(LocalNodeStore store) {}
 
         @Override
-        public RunningAgent start(LocalNodeStore store, String localManager) throws IOException {
+        public RunningAgent start(LocalNodeStore store, String localManager, LocalApiServer localApi)
+                throws IOException {
             String name = store.identity().name().text();
             nodes.startHeartbeats(name, store);
             return new RunningAgent() {

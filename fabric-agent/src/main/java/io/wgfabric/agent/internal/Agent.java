@@ -4,6 +4,7 @@ import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.internal.host.HostNetwork;
 import io.wgfabric.agent.internal.metrics.MetricsFileWriter;
 import io.wgfabric.agent.internal.paths.PathCoordinator;
+import io.wgfabric.agent.internal.settings.HostSettingsStore;
 import io.wgfabric.agent.internal.system.AgentClock;
 import io.wgfabric.agent.internal.system.ReconcileScheduler;
 import io.wgfabric.agent.internal.underlay.InterfaceSnapshot;
@@ -58,6 +59,7 @@ public final class Agent implements AgentLauncher.RunningAgent {
     private final KeyRotator rotator;
     private final NetmapReceiver receiver;
     private final StatusReporter reporter;
+    private final PathCoordinator paths;
     private final ReconcileLoop loop;
     private final HostNetwork host;
     private final ScheduledExecutorService executor =
@@ -86,7 +88,7 @@ public final class Agent implements AgentLauncher.RunningAgent {
         var verifier = new NetmapVerifier(identity.cluster(), store.identityStore()::trustedCas, clock);
         var netmaps = new VerifiedNetmapStore(store, node, verifier);
         String localManager = identity.role() == NodeRole.MGMT && !managers.isEmpty() ? managers.get(0) : null;
-        var paths = new PathCoordinator(node, new HostSettingsStore(store), client, host, scheduler, localManager);
+        paths = new PathCoordinator(node, new HostSettingsStore(store), client, host, scheduler, localManager);
         var endpoints = new EndpointPublisher(
                 store.identityStore(), client, networks, routing, paths::reflexiveEndpoints, clock);
         receiver = new NetmapReceiver(identity, netmaps, client, renewer, scheduler::wake);
@@ -181,6 +183,12 @@ public final class Agent implements AgentLauncher.RunningAgent {
     /** Returns why this node cannot pass traffic. Empty if it can, even without managers. */
     public Optional<String> trafficProblem() {
         return Optional.ofNullable(loop.trafficProblem());
+    }
+
+    /** Returns what local commands cannot observe from outside. Does not block. */
+    public AgentState state() {
+        return new AgentState(
+                receiver.quarantineReason(), reporter.filterStatus().warning(), paths.lastReport());
     }
 
     /** Returns whether a manager currently streams netmap updates to this node. */

@@ -45,8 +45,8 @@ final class ChangedPeerTracker {
     private long lastFullPassNanos;
     private long lastResyncNanos;
 
-    /** A sample of the counters that reveal whether this node is idle. They cover packets and host settings changes. */
-    record ActivityCounters(InterfaceCounters packets, long settingsVersion) {}
+    /** A sample of the counters that reveal whether this node is idle. They cover packets and the host's resolver. */
+    record ActivityCounters(InterfaceCounters packets, long resolverVersion) {}
 
     ChangedPeerTracker(Supplier<Optional<ActivityCounters>> counterSource) {
         this.counterSource = counterSource;

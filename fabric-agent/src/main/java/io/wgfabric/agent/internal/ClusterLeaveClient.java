@@ -9,6 +9,7 @@ import io.wgfabric.agent.internal.firewall.NftablesFirewall;
 import io.wgfabric.agent.internal.firewall.OverlayTrafficLeakGuard;
 import io.wgfabric.agent.internal.firewall.PacketFilter;
 import io.wgfabric.agent.internal.firewall.PortSharingRules;
+import io.wgfabric.agent.internal.settings.HostSettingsStore;
 import io.wgfabric.agent.internal.wireguard.RouteConfig;
 import io.wgfabric.agent.internal.wireguard.WireGuardBackend;
 import io.wgfabric.api.ApiProblemType;

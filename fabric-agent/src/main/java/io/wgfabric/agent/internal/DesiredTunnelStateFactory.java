@@ -29,7 +29,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Computes the desired state of this node's interfaces from the netmap and the node's keys. Has no side effects. */
-final class DesiredTunnelStateFactory {
+public final class DesiredTunnelStateFactory {
     private DesiredTunnelStateFactory() {}
 
     /**
@@ -48,7 +48,7 @@ final class DesiredTunnelStateFactory {
             Function<PeerPair, @Nullable PresharedKey> psk) {}
 
     /** Returns the desired addresses and routes, which follow from the netmap alone. The result has no peers. */
-    static DesiredWireGuardState withoutPeers(
+    public static DesiredWireGuardState withoutPeers(
             Netmap netmap, Member self, WireGuardKeys keys, Collection<Prefix> excluded) {
         NodeId hub = HubSelector.select(netmap, self, any -> true).orElse(null);
         return of(netmap, self, keys, new LocalContext(Map.of(), hub, netmap.mtu(), excluded, null, pair -> null));
@@ -78,13 +78,13 @@ final class DesiredTunnelStateFactory {
                 peers);
     }
 
-    static ForwardingConfigurator.Config forwarding(Netmap netmap, Member self) {
+    public static ForwardingConfigurator.Config forwarding(Netmap netmap, Member self) {
         boolean relays = (netmap.isHubAndSpoke() && HubSelector.canForward(self)) || self.isGateway();
         return new ForwardingConfigurator.Config(
                 relays, netmap.pools(), self.subnetRoutes(), netmap.subnetsOfOthers(self));
     }
 
-    static boolean isExitNode(Member member) {
+    public static boolean isExitNode(Member member) {
         return member.subnetRoutes().stream().anyMatch(network -> network.length() == 0);
     }
 

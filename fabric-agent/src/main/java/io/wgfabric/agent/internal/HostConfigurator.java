@@ -15,6 +15,7 @@ import io.wgfabric.agent.internal.firewall.PortSharingRules;
 import io.wgfabric.agent.internal.host.HostNetwork;
 import io.wgfabric.agent.internal.host.PortSharing;
 import io.wgfabric.agent.internal.paths.PingProber;
+import io.wgfabric.agent.internal.settings.HostSettingsStore;
 import io.wgfabric.agent.internal.wireguard.RouteConfig;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
@@ -22,7 +23,6 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
-import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -61,7 +61,7 @@ final class HostConfigurator implements HostNetwork {
     private @Nullable Netmap filterNetmap;
 
     private PacketFilter.@Nullable Config filterConfig;
-    private @Nullable String filterError;
+    private @Nullable String filterWarning;
     private HostInterfaces host = HostInterfaces.NONE;
     private RouteConfig.ExitDns exitDns = RouteConfig.ExitDns.NONE;
     private RouteSettings routeSettings = new RouteSettings(List.of(), List.of(), List.of());
@@ -117,26 +117,17 @@ final class HostConfigurator implements HostNetwork {
             return hasPolicy ? new PacketFilterStatus(error, false, List.of(), List.of()) : PacketFilterStatus.ACTIVE;
         }
         String error = filter.apply(config, host);
-        String consequence = hasPolicy
-                ? Heartbeat.TUNNEL_DOWN_PREFIX
-                : "the overlay is not isolated from this host's other networks: ";
-        recordFilterError(error.isEmpty() ? "" : consequence + error);
-        return new PacketFilterStatus(
+        var status = new PacketFilterStatus(
                 error,
                 hasPolicy && !error.isEmpty(),
                 DesiredTunnelStateFactory.isExitNode(self) ? host.publicSubnets() : List.of(),
                 routeSettings.declined());
-    }
-
-    private void recordFilterError(String message) throws IOException {
-        if (!message.equals(filterError)) {
-            if (!message.isEmpty()) {
-                LOGGER.log(Level.WARNING, "No packet filter; {0}", message);
-            }
-            // Assign first: a full disk must not keep the next pass from taking the tunnel down.
-            filterError = message;
-            settings.saveFilterError(message);
+        String warning = status.warning();
+        if (warning != null && !warning.equals(filterWarning)) {
+            LOGGER.log(Level.WARNING, "No packet filter; {0}", warning);
         }
+        filterWarning = warning;
+        return status;
     }
 
     @Override

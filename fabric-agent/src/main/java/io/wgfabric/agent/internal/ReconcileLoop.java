@@ -70,7 +70,6 @@ final class ReconcileLoop {
     }
 
     private final LocalNodeStore store;
-    private final HostSettingsStore settings;
     private final IdentityStore.Identity identity;
     private final ControlPlaneClient client;
     private final NetmapReceiver receiver;
@@ -125,7 +124,6 @@ final class ReconcileLoop {
             ScheduledExecutorService reportExecutor,
             AgentClock clock) {
         this.store = store;
-        settings = new HostSettingsStore(store);
         this.identity = identity;
         this.client = client;
         this.receiver = receiver;
@@ -139,8 +137,7 @@ final class ReconcileLoop {
         this.scheduler = scheduler;
         this.clock = clock;
         scope = new ChangedPeerTracker(() -> tunnel.counters()
-                .map(packets -> new ChangedPeerTracker.ActivityCounters(
-                        packets, settings.settingsVersion() + DnsConfigurator.resolverVersion())));
+                .map(packets -> new ChangedPeerTracker.ActivityCounters(packets, DnsConfigurator.resolverVersion())));
         importedServer = new ImportedServerDetector(identity.interfaceName());
         this.paths = paths;
 
@@ -203,7 +200,6 @@ final class ReconcileLoop {
     Duration reconcile() {
         Netmap netmap = receiver.netmap();
         try {
-            settings.saveQuarantineReason(receiver.quarantineReason());
             if (receiver.isQuarantined()) {
                 passFailure = "the node is quarantined or pending approval";
                 deleteInterfaces();

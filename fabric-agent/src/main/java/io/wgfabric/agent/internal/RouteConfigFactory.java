@@ -1,6 +1,7 @@
 package io.wgfabric.agent.internal;
 
 import io.wgfabric.agent.internal.firewall.NftablesFirewall;
+import io.wgfabric.agent.internal.settings.HostSettingsStore;
 import io.wgfabric.agent.internal.wireguard.DesiredWireGuardState;
 import io.wgfabric.agent.internal.wireguard.RouteConfig;
 import io.wgfabric.api.common.NodeId;
@@ -37,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * Builds this host's policy routing configuration. Traffic to managers and their proxy stays on the underlay, so that the agent can
  * reach them while the overlay or the exit node is down. Only {@link #resolve} may be called from another thread.
  */
-final class RouteConfigFactory {
+public final class RouteConfigFactory {
     private static final Logger LOGGER = System.getLogger(RouteConfigFactory.class.getName());
 
     private final LocalNodeStore store;
@@ -53,14 +54,14 @@ final class RouteConfigFactory {
 
     private String lastWarning = "";
 
-    RouteConfigFactory(LocalNodeStore store) throws IOException {
+    public RouteConfigFactory(LocalNodeStore store) throws IOException {
         this.store = store;
         proxies = ProxySettings.forRole(store.identity().role());
         userspace = store.identity().runsInUserspace();
     }
 
     /** Returns the exit node to use, or null for none. Keeps the previous value if the setting cannot be read. */
-    @Nullable NodeId loadExitNode(Member self) {
+    public @Nullable NodeId loadExitNode(Member self) {
         try {
             exitNode = new HostSettingsStore(store).selectedExitNode();
             if (exitNode != null && DesiredTunnelStateFactory.isExitNode(self)) {
@@ -77,7 +78,7 @@ final class RouteConfigFactory {
      * Returns the ranges whose subnet routes this node does not install: attached, declined and unusable ones. A hub
      * may have to relay to any subnet, so it installs the latter two, and only its own traffic bypasses them.
      */
-    Collection<Prefix> loadExcludedRanges(Netmap netmap, Member self, Set<Prefix> attached) {
+    public Collection<Prefix> loadExcludedRanges(Netmap netmap, Member self, Set<Prefix> attached) {
         try {
             declined = new HostSettingsStore(store).declinedRoutes();
         } catch (IOException e) {
@@ -90,7 +91,7 @@ final class RouteConfigFactory {
                 : Stream.concat(attached.stream(), unwanted.stream()).toList();
     }
 
-    RouteConfig create(
+    public RouteConfig create(
             Netmap netmap,
             Member self,
             DesiredWireGuardState desired,
@@ -176,7 +177,7 @@ final class RouteConfigFactory {
     }
 
     /** Resolves the names of the managers or their proxy. Blocks; a name that fails to resolve keeps its previous addresses. */
-    void resolve(Collection<String> managers) {
+    public void resolve(Collection<String> managers) {
         List<String> nextHops = nextHops(managers);
         resolved.keySet().retainAll(nextHops);
         for (String manager : nextHops) {

@@ -209,6 +209,10 @@ final class StatusReporter {
         filterStatus = current;
     }
 
+    PacketFilterStatus filterStatus() {
+        return filterStatus;
+    }
+
     /** Logs a single warning when no manager is reachable. Ignores brief outages, such as a failover. */
     private void warnIfUnreachable(ControlPlaneException failure) {
         Instant last = lastContact == null ? startedAt : lastContact;

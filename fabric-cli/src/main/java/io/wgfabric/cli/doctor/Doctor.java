@@ -1,17 +1,17 @@
 package io.wgfabric.cli.doctor;
 
-import io.wgfabric.agent.internal.HostSettingsStore;
-import io.wgfabric.agent.internal.LocalNodeStatus;
+import io.wgfabric.agent.internal.AgentState;
 import io.wgfabric.agent.internal.NodeClientFactory;
 import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.internal.firewall.NftablesFirewall;
+import io.wgfabric.agent.internal.local.AgentApiClient;
+import io.wgfabric.agent.internal.local.LocalNodeStatus;
 import io.wgfabric.agent.internal.underlay.ImportedServerDetector;
 import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.cli.doctor.ManagerHealthChecks.ManagerReport;
 import io.wgfabric.cli.doctor.NodeHealthChecks.InterfaceState;
 import io.wgfabric.cli.doctor.NodeHealthChecks.PortOwner;
 import io.wgfabric.cli.doctor.NodeHealthChecks.UnderlayPath;
-import io.wgfabric.cli.userspace.NodeStatusClient;
 import io.wgfabric.manager.client.FabricClientException;
 import io.wgfabric.manager.internal.client.RestFabricClient;
 import io.wgfabric.manager.internal.server.ConnectivityProbe;
@@ -196,15 +196,15 @@ final class Doctor {
                 checkManagerPorts(settings, installation);
             }
             if (identity.runsInUserspace()) {
-                add(checkUserspaceAgent(new NodeStatusClient(node), installation.startCommand()));
+                add(checkUserspaceAgent(new AgentApiClient(node), installation.startCommand()));
             }
+            AgentState agent = new AgentApiClient(node).state();
             // The agent of a quarantined node deletes its interfaces on purpose.
             if (identity.interfaceName() != null
                     && node.netmapFile().read().isPresent()
-                    && new HostSettingsStore(node).quarantineReason().isEmpty()) {
+                    && agent.quarantineReason() == null) {
                 int port = settings == null ? identity.mainPort() : settings.wireguardPort();
-                new HostSettingsStore(node)
-                        .filterError()
+                Optional.ofNullable(agent.filterWarning())
                         .ifPresent(error -> add(DiagnosticResult.failed(
                                 "filter", error, "install nftables, and check that 'nft list ruleset' works")));
                 checkInterface(identity.interfaceName(), port, installation.startCommand());
@@ -215,9 +215,9 @@ final class Doctor {
         }
     }
 
-    private static DiagnosticResult checkUserspaceAgent(NodeStatusClient agent, String startCommand) {
+    private static DiagnosticResult checkUserspaceAgent(AgentApiClient agent, String startCommand) {
         try {
-            if (agent.isStopped()) {
+            if (!agent.isRunning()) {
                 return DiagnosticResult.failed(
                         "agent",
                         "the agent is not running, so this node passes no traffic",

@@ -2,16 +2,13 @@ package io.wgfabric.cli.doctor;
 
 import static io.wgfabric.cli.doctor.DiagnosticResult.failed;
 
-import io.wgfabric.agent.internal.HostSettingsStore;
-import io.wgfabric.agent.internal.LocalNodeStatus;
-import io.wgfabric.agent.internal.paths.PathReport;
+import io.wgfabric.agent.internal.local.AgentApiClient;
+import io.wgfabric.agent.internal.local.LocalNodeStatus;
 import io.wgfabric.agent.internal.paths.PingProber;
-import io.wgfabric.agent.internal.relay.RelayStatus;
 import io.wgfabric.api.ApiProblemType;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.cli.doctor.ManagerHealthChecks.ManagerReport;
-import io.wgfabric.cli.userspace.NodeStatusClient;
 import io.wgfabric.manager.client.FabricClientException;
 import io.wgfabric.manager.client.model.NodeInfo;
 import io.wgfabric.manager.client.model.StatusResponse;
@@ -32,11 +29,13 @@ import java.util.Optional;
 /** Checks that the local node takes part in the cluster: its status, its route approvals and its tunnels. */
 final class MembershipChecks {
     private final LocalNodeStore store;
+    private final AgentApiClient agent;
     private final RestFabricClient api;
     private final String startCommand;
 
     MembershipChecks(LocalNodeStore store, RestFabricClient api, String startCommand) {
         this.store = store;
+        agent = new AgentApiClient(store);
         this.api = api;
         this.startCommand = startCommand;
     }
@@ -53,17 +52,16 @@ final class MembershipChecks {
         }
     }
 
-    /** Finds a quarantine in the managers' rejections or, failing that, in the agent's record. */
+    /** Finds a quarantine in the managers' rejections or, failing that, in the agent's state. */
     private List<DiagnosticResult> checkQuarantine(List<ManagerReport> reports) throws IOException {
         String name = store.identity().name().text();
-        Optional<String> recorded = new HostSettingsStore(store).quarantineReason();
         return reports.stream()
                 .map(ManagerReport::error)
                 .filter(Objects::nonNull)
                 .filter(error -> error.is(ApiProblemType.NODE_QUARANTINED))
                 .map(error -> NetmapStreamClient.exclusionReason(String.valueOf(error.getMessage())))
                 .findFirst()
-                .or(() -> recorded)
+                .or(() -> Optional.ofNullable(agent.state().quarantineReason()))
                 .map(reason -> List.of(NodeHealthChecks.quarantined(name, reason)))
                 .orElse(List.of());
     }
@@ -72,12 +70,11 @@ final class MembershipChecks {
         IdentityStore.Identity identity = store.identity();
         NodeInfo node = api.getNode(identity.node().text()).value();
         String status = node.lifecycle().status();
-        if (!status.equals("quarantined")
-                && new HostSettingsStore(store).quarantineReason().isPresent()) {
+        if (!status.equals("quarantined") && agent.state().quarantineReason() != null) {
             return List.of(failed(
                     "node",
                     node.name() + " was released from quarantine, but its tunnels are still down",
-                    "retry in a minute, or start the node if it is stopped: " + startCommand));
+                    "retry in a minute"));
         }
         List<DiagnosticResult> findings = new ArrayList<>();
         findings.add(ManagerHealthChecks.checkNodeStatus(node, startCommand));
@@ -85,11 +82,7 @@ final class MembershipChecks {
             checkTunnels(identity, cluster).ifPresent(findings::add);
         }
         if (status.equals("online") || NodeHealthChecks.tunnelFailure(node).isPresent()) {
-            List<RelayStatus> relays = new HostSettingsStore(store)
-                    .pathReport()
-                    .map(PathReport::relays)
-                    .orElse(List.of());
-            NodeHealthChecks.checkRelays(relays).ifPresent(findings::add);
+            NodeHealthChecks.checkRelays(agent.state().paths().relays()).ifPresent(findings::add);
         }
         findings.addAll(NodeHealthChecks.checkRouteApprovals(node, cluster.pools()));
         return findings;
@@ -99,10 +92,10 @@ final class MembershipChecks {
     private Optional<DiagnosticResult> checkTunnels(IdentityStore.Identity identity, StatusResponse cluster)
             throws IOException {
         String interfaceName = identity.interfaceName();
-        var agent = new NodeStatusClient(store);
         boolean userspace = identity.runsInUserspace();
-        boolean isUp =
-                userspace ? agent.canPing() : interfaceName != null && HostFactsCollector.hasInterface(interfaceName);
+        boolean isUp = userspace
+                ? agent.isTunnelUp()
+                : interfaceName != null && HostFactsCollector.hasInterface(interfaceName);
         if (!isUp) {
             return Optional.empty();
         }

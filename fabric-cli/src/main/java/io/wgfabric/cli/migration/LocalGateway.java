@@ -1,8 +1,9 @@
 package io.wgfabric.cli.migration;
 
-import io.wgfabric.agent.internal.HostSettingsStore;
 import io.wgfabric.agent.internal.NodeClientFactory;
 import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
+import io.wgfabric.agent.internal.local.AgentApiClient;
+import io.wgfabric.agent.internal.settings.HostSettingsStore;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
@@ -46,6 +47,7 @@ record LocalGateway(LocalNodeStore store, NodeId id, String overlayInterface) {
                 .call("PUT", "/v1/nodes/" + id + "/advertised-routes", new SetRoutesRequest(routes), String.class);
         new HostSettingsStore(store).saveRoutesWithoutSnat(withoutSnat);
         new HostSettingsStore(store).saveAdvertisedRoutes(routes);
+        new AgentApiClient(store).reloadSettings();
     }
 
     boolean hasPolicy() throws IOException {

@@ -2,7 +2,7 @@ package io.wgfabric.cli.migration;
 
 import static io.wgfabric.cli.migration.MigrationPlan.NO_LINE;
 
-import io.wgfabric.agent.internal.HostSettingsStore;
+import io.wgfabric.agent.internal.settings.HostSettingsStore;
 import io.wgfabric.api.internal.state.DeviceTunnelOptions;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PoolUsage;

@@ -4,7 +4,7 @@ import static io.wgfabric.cli.migration.MigrationPlan.NO_LINE;
 import static io.wgfabric.cli.migration.MigrationPlan.join;
 import static io.wgfabric.cli.output.CountFormat.pluralize;
 
-import io.wgfabric.agent.internal.HostSettingsStore;
+import io.wgfabric.agent.internal.settings.HostSettingsStore;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.internal.AddressRanges;
 import io.wgfabric.api.internal.ClusterLimits;

@@ -1,5 +1,6 @@
 package io.wgfabric.cli.support;
 
+import io.wgfabric.manager.internal.storage.DataDirectory;
 import io.wgfabric.protocol.internal.storage.NodeDataFileName;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,6 +18,13 @@ public final class PeerDataDirectory {
         return own != null && Files.exists(NodeDataFileName.IDENTITY.in(own))
                 ? own
                 : ApiClientOptions.resolveDataDir(explicit);
+    }
+
+    /** Like {@link #find}, but returns the subdirectory in which a manager keeps the files of its agent. */
+    public static Path findAgent(@Nullable Path explicit) {
+        Path directory = find(explicit);
+        Path nested = directory.resolve(DataDirectory.NODE);
+        return Files.exists(NodeDataFileName.IDENTITY.in(nested)) ? nested : directory;
     }
 
     /** Returns a writable directory for a new userspace node. It may not exist yet. */

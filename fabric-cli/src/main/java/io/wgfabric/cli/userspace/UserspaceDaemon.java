@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A userspace node with its proxies, port forwards and status socket. */
+/** A userspace node with its proxies and port forwards. */
 public final class UserspaceDaemon implements Closeable {
     private static final Logger LOGGER = System.getLogger(UserspaceDaemon.class.getName());
 
@@ -26,7 +26,6 @@ public final class UserspaceDaemon implements Closeable {
     private final @Nullable WireGuardPorts fixedPorts;
     private final UserspaceNode node;
     private final ProxyServer proxies = new ProxyServer();
-    private volatile @Nullable NodeStatusServer statusServer;
 
     /**
      * Validates the options, starts the helper and binds all ports. A failure thus never costs a token.
@@ -82,14 +81,7 @@ public final class UserspaceDaemon implements Closeable {
     public Agent start(List<String> preferredManagers, Consumer<String> printer) throws IOException {
         node.start(preferredManagers);
         proxies.start();
-        try {
-            statusServer = NodeStatusServer.start(store, node);
-        } catch (IOException e) {
-            LOGGER.log(
-                    Level.WARNING,
-                    "Local commands cannot query this node; choose another data directory: {0}",
-                    e.getMessage());
-        }
+
         listeners.forEach(listener -> printer.accept(listener.describe()));
         if (listeners.isEmpty()) {
             printer.accept("No program can use this node yet; restart it with "
@@ -100,11 +92,8 @@ public final class UserspaceDaemon implements Closeable {
 
     @Override
     public void close() throws IOException {
-        try (node;
-                proxies) {
-            if (statusServer != null) {
-                statusServer.close();
-            }
+        try (node) {
+            proxies.close();
         }
     }
 }

@@ -1,6 +1,6 @@
 package io.wgfabric.scale.userspace;
 
-import io.wgfabric.agent.internal.ExitNodeSelector;
+import io.wgfabric.agent.internal.local.ExitNodeSelector;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.scale.probe.Probe;

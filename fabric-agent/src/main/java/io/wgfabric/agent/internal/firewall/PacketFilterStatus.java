@@ -1,7 +1,9 @@
 package io.wgfabric.agent.internal.firewall;
 
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The result of installing the packet filter.
@@ -14,4 +16,12 @@ import java.util.List;
 public record PacketFilterStatus(
         String error, boolean blocksTunnel, List<Prefix> exitSubnets, List<Prefix> declinedRoutes) {
     public static final PacketFilterStatus ACTIVE = new PacketFilterStatus("", false, List.of(), List.of());
+
+    /** Returns the error with its consequence, or null if the filter is active. */
+    public @Nullable String warning() {
+        String consequence = blocksTunnel
+                ? Heartbeat.TUNNEL_DOWN_PREFIX
+                : "the overlay is not isolated from this host's other networks: ";
+        return error.isEmpty() ? null : consequence + error;
+    }
 }

@@ -1,6 +1,7 @@
 package io.wgfabric.agent.internal.host;
 
 import io.wgfabric.agent.internal.firewall.DropStatistics;
+import io.wgfabric.agent.internal.wireguard.ObservedInterfaceState;
 import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
 import io.wgfabric.api.net.Address;
 import java.util.List;
@@ -19,4 +20,20 @@ public record TunnelView(
         String backend,
         Supplier<ObservedWireGuardState> interfaces,
         Predicate<Address> ping,
-        List<DropStatistics.DeniedConnection> denied) {}
+        List<DropStatistics.DeniedConnection> denied) {
+    /** The interface name that a userspace peer shows. */
+    public static final String USERSPACE_NAME = "userspace";
+
+    /** The tunnel of a userspace peer that is not running. */
+    public static final TunnelView STOPPED_USERSPACE = new TunnelView(
+            USERSPACE_NAME,
+            "stopped",
+            () -> new ObservedWireGuardState(ObservedInterfaceState.absent(), ObservedInterfaceState.absent()),
+            address -> false,
+            List.of());
+
+    /** Returns the UDP port on which the main interface listens, or 0 if there is no such interface. */
+    public int listenPort() {
+        return interfaces.get().main().listenPort();
+    }
+}

@@ -57,7 +57,7 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
     private volatile boolean isRotating;
 
     /** The report in the data directory; null if there is none. */
-    private @Nullable PathReport stored;
+    private volatile @Nullable PathReport stored;
 
     /** Null until the first selection, and while the interfaces are down. */
     private @Nullable PathSelector selector;
@@ -249,6 +249,11 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
         if (relayChanged.getAndSet(false)) {
             var unused = report(now);
         }
+    }
+
+    /** Returns the result of the last call to {@link #report}. Thread-safe. */
+    public PathReport lastReport() {
+        return Objects.requireNonNullElse(stored, PathReport.INITIAL);
     }
 
     public void onAddressChange() {

@@ -12,7 +12,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The agent's paths, as stored in its data directory for {@code fabric peer status} and for its next start.
+ * The agent's paths, as shown by {@code fabric peer status} and stored for the agent's next start.
  *
  * @param agentPorts the agent's UDP ports; empty unless it is running
  * @param connections the connections that are not idle

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.internal.LocalNodeStatus;
+import io.wgfabric.agent.internal.local.LocalNodeStatus;
 import io.wgfabric.agent.internal.underlay.LocalSubnets.AttachedAddress;
 import io.wgfabric.agent.internal.underlay.LocalSubnets.PoolOverlap;
 import io.wgfabric.api.common.Bytes;

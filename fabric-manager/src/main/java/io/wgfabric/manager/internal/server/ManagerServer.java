@@ -25,16 +25,17 @@ import io.wgfabric.manager.internal.rest.RestApiDependencies;
 import io.wgfabric.manager.internal.rest.RestService;
 import io.wgfabric.manager.internal.rest.auth.PermissiveClientTrustManager;
 import io.wgfabric.manager.internal.storage.DataDirectory;
-import io.wgfabric.manager.internal.storage.FileKeyServer;
 import io.wgfabric.manager.internal.storage.HostPort;
 import io.wgfabric.manager.internal.storage.PassphraseProvider;
 import io.wgfabric.manager.internal.storage.SealingKeyFile;
 import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.manager.internal.tls.ServerKeyManager;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
+import io.wgfabric.protocol.internal.local.LocalApiServer;
 import io.wgfabric.protocol.internal.node.AgentLauncher;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
+import io.wgfabric.protocol.internal.storage.SecretFileCipher;
 import io.wgfabric.protocol.internal.system.MonotonicClock;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
 import java.io.IOException;
@@ -61,6 +62,7 @@ public final class ManagerServer implements AutoCloseable {
     private final RestApiDependencies context;
     private final ServerSettings settings;
     private final IdentityStore node;
+    private final LocalApiServer localApi;
     private final Supplier<AgentLauncher> agentLauncher;
     private final CountDownLatch stopped = new CountDownLatch(1);
     private final AtomicBoolean closing = new AtomicBoolean();
@@ -79,6 +81,7 @@ public final class ManagerServer implements AutoCloseable {
         this.settings = settings;
         this.node = node;
         this.agentLauncher = agentLauncher;
+        localApi = new LocalApiServer(new LocalNodeStore(node).apiSocket());
     }
 
     /** Bootstraps a new cluster with this machine as its first manager. A failure leaves no files behind. */
@@ -209,8 +212,10 @@ public final class ManagerServer implements AutoCloseable {
             // Not earlier: a key file that does not belong to the cluster must not encrypt anything.
             directory.convertSecretFiles();
             if (keyFile.hasPassphrase()) {
-                server.resources.addFirst(FileKeyServer.start(directory, keyFile));
+                SecretFileCipher.serveKey(server.localApi, keyFile.fileKey());
             }
+            server.resources.addFirst(server.localApi);
+            server.localApi.start();
             server.startServices(directory, advertised, addressBook, sealingKeyUpdater, credentials, environment);
         } catch (IOException | RuntimeException e) {
             server.closeResources();
@@ -258,7 +263,7 @@ public final class ManagerServer implements AutoCloseable {
         if (settings.tunnel()) {
             AgentLauncher.RunningAgent agent = agentLauncher
                     .get()
-                    .start(new LocalNodeStore(node), settings.localAddress().toString());
+                    .start(new LocalNodeStore(node), settings.localAddress().toString(), localApi);
             resources.addFirst(agent);
         }
         ClusterId cluster = context.keyring().cluster();
@@ -304,6 +309,11 @@ public final class ManagerServer implements AutoCloseable {
     /** Returns this manager's replica of the cluster state. It is closed together with the server. */
     public FabricStateReplica fabric() {
         return context.fabric();
+    }
+
+    /** Returns the server of the local API, with which the caller may register further methods. */
+    public LocalApiServer localApi() {
+        return localApi;
     }
 
     public ServerSettings settings() {

@@ -42,7 +42,9 @@ public final class DataDirectory implements AutoCloseable {
     private static final String MANAGERS = "managers.json";
     private static final String EPOCH = "epoch.json";
     private static final String RAFT = "raft";
-    static final String NODE = "node";
+
+    /** The subdirectory with the files that a manager has in common with a peer. */
+    public static final String NODE = "node";
 
     private static final Logger LOGGER = System.getLogger(DataDirectory.class.getName());
 

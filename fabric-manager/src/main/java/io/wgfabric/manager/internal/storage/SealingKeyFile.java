@@ -202,7 +202,7 @@ public final class SealingKeyFile {
      * Returns the key for the manager's other secret files. It derives from the manager's own key, so neither a new
      * passphrase nor a new sealing key changes it.
      */
-    byte[] fileKey() {
+    public byte[] fileKey() {
         byte[] secret = managerKey.secretBytes();
         try {
             return new SecretCipher(secret).deriveKey("secret files");

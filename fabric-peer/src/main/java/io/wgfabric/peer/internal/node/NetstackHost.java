@@ -1,12 +1,12 @@
 package io.wgfabric.peer.internal.node;
 
-import io.wgfabric.agent.internal.HostSettingsStore;
 import io.wgfabric.agent.internal.firewall.DropReason;
 import io.wgfabric.agent.internal.firewall.DropStatistics;
 import io.wgfabric.agent.internal.firewall.PacketFilterStatus;
 import io.wgfabric.agent.internal.host.HostNetwork;
 import io.wgfabric.agent.internal.host.PortSharing;
 import io.wgfabric.agent.internal.paths.PingProber;
+import io.wgfabric.agent.internal.settings.HostSettingsStore;
 import io.wgfabric.agent.internal.wireguard.RouteConfig;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;

@@ -3,11 +3,10 @@ package io.wgfabric.peer.internal.node;
 import io.netty.util.NetUtil;
 import io.wgfabric.agent.internal.Agent;
 import io.wgfabric.agent.internal.ClusterLeaveClient;
-import io.wgfabric.agent.internal.HostSettingsStore;
 import io.wgfabric.agent.internal.dns.InProcessResolver;
 import io.wgfabric.agent.internal.host.TunnelView;
-import io.wgfabric.agent.internal.wireguard.ObservedInterfaceState;
-import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
+import io.wgfabric.agent.internal.local.AgentApi;
+import io.wgfabric.agent.internal.settings.HostSettingsStore;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
@@ -15,6 +14,7 @@ import io.wgfabric.peer.internal.netstack.Netstack;
 import io.wgfabric.peer.internal.netstack.NetstackConfig;
 import io.wgfabric.peer.internal.socket.OverlaySockets;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
+import io.wgfabric.protocol.internal.local.LocalApiServer;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.node.JoinClient;
@@ -34,13 +34,11 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -50,18 +48,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class UserspaceNode implements Closeable {
     private static final Logger LOGGER = System.getLogger(UserspaceNode.class.getName());
-    private static final int LOCK_RETRIES = 10;
-    private static final Duration LOCK_RETRY_DELAY = Duration.ofMillis(50);
-
-    private static final String INTERFACE_NAME = "userspace";
-
-    /** The tunnel of a node that is not running. */
-    public static final TunnelView STOPPED_TUNNEL = new TunnelView(
-            INTERFACE_NAME,
-            NetstackBackend.DESCRIPTION,
-            () -> new ObservedWireGuardState(ObservedInterfaceState.absent(), ObservedInterfaceState.absent()),
-            address -> false,
-            List.of());
 
     private final LocalNodeStore store;
     private final DirectoryLock lock;
@@ -75,6 +61,7 @@ public final class UserspaceNode implements Closeable {
     private final CallerCache callerCache =
             new CallerCache(address -> agent().fetchCaller(address), InstantSource.system());
     private final CallerResolver callers;
+    private final LocalApiServer localApi;
     private volatile @Nullable Agent agent;
     private boolean leavesOnClose;
     private boolean closed;
@@ -94,6 +81,7 @@ public final class UserspaceNode implements Closeable {
         host = new NetstackHost(netstack, new HostSettingsStore(store));
         callers = new CallerResolver(host.owners(), callerCache);
         sockets = new OverlaySockets(netstack, this::resolve);
+        localApi = new LocalApiServer(store.apiSocket());
     }
 
     /**
@@ -110,7 +98,7 @@ public final class UserspaceNode implements Closeable {
                     + " belongs to a node that is not a userspace peer; choose another directory");
         }
         AtomicFiles.createDirectory(store.directory());
-        DirectoryLock lock = acquireLock(store.directory())
+        DirectoryLock lock = DirectoryLock.tryAcquire(store.directory())
                 .orElseThrow(() -> new IOException("data directory " + store.directory()
                         + " is in use; stop the other node, or choose another directory"));
         var reservations = new PortReservations();
@@ -126,16 +114,6 @@ public final class UserspaceNode implements Closeable {
             lock.close();
             throw e;
         }
-    }
-
-    /** Retries briefly, because 'fabric peer status' takes the lock to test whether the node runs. */
-    private static Optional<DirectoryLock> acquireLock(Path directory) throws IOException {
-        Optional<DirectoryLock> lock = DirectoryLock.tryAcquire(directory);
-        for (int retry = 0; lock.isEmpty() && retry < LOCK_RETRIES; retry++) {
-            LockSupport.parkNanos(LOCK_RETRY_DELAY.toNanos());
-            lock = DirectoryLock.tryAcquire(directory);
-        }
-        return lock;
     }
 
     /**
@@ -169,15 +147,21 @@ public final class UserspaceNode implements Closeable {
             store.identityStore().saveIdentity(identity.withPorts(ports.main(), ports.spare()));
         }
         agent = Agent.start(store, preferredManagers, backend, host);
+        localApi.start();
+        AgentApi.register(localApi, agent(), store, this::tunnel);
     }
 
     public Agent agent() {
         return Objects.requireNonNull(agent, "the node is not started");
     }
 
-    public TunnelView tunnel() throws IOException {
+    public LocalApiServer localApi() {
+        return localApi;
+    }
+
+    private TunnelView tunnel() throws IOException {
         return new TunnelView(
-                INTERFACE_NAME, backend.description(), backend::observe, host::ping, host.recentlyDenied());
+                TunnelView.USERSPACE_NAME, backend.description(), backend::observe, host::ping, host.recentlyDenied());
     }
 
     public Netstack netstack() {
@@ -229,6 +213,7 @@ public final class UserspaceNode implements Closeable {
         closed = true;
         try (lock;
                 reservations) {
+            localApi.close();
             // Relayed connections need the agent to deliver their last data.
             netstack.closeSockets("The peer is closed");
             callerCache.close();

@@ -1,5 +1,6 @@
 package io.wgfabric.protocol.internal.node;
 
+import io.wgfabric.protocol.internal.local.LocalApiServer;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
 import java.io.IOException;
 import java.util.List;
@@ -40,8 +41,9 @@ public interface AgentLauncher extends JoinClient.HostCheck {
      * Starts an agent that keeps the manager's WireGuard interfaces configured.
      *
      * @param localManager {@code HOST:PORT} of the manager's API, which must already be serving
+     * @param localApi the server with which the agent registers its methods
      */
-    RunningAgent start(LocalNodeStore store, String localManager) throws IOException;
+    RunningAgent start(LocalNodeStore store, String localManager, LocalApiServer localApi) throws IOException;
 
     /** Deletes the interfaces and reverts the host configuration that a stopped agent has left. */
     void tearDown(LocalNodeStore store) throws IOException;

@@ -51,6 +51,11 @@ public final class LocalNodeStore {
         return directory.path();
     }
 
+    /** Returns the socket of the local API, which exists while the node runs. */
+    public Path apiSocket() {
+        return directory.resolve(NodeDataFileName.API_SOCKET);
+    }
+
     public NodeDataDirectory files() {
         return directory;
     }

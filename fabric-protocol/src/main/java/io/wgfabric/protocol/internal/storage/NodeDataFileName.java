@@ -8,9 +8,7 @@ import java.nio.file.Path;
  */
 public enum NodeDataFileName {
     IDENTITY("node.json"),
-    COMMAND_SOCKET("command.sock"),
-    KEY_SOCKET("key.sock"),
-    STATUS_SOCKET("status.sock"),
+    API_SOCKET("api.sock"),
     PENDING_JOIN("pending-join.json"),
     PRESHARED_KEYS("preshared-keys.json"),
     GATEWAY_KEYS("gateway-keys.json"),
@@ -28,8 +26,6 @@ public enum NodeDataFileName {
     DNS("dns.json"),
     USERSPACE("userspace.json"),
     LISTENERS("listeners.json"),
-    QUARANTINE("quarantine.json"),
-    FILTER_ERROR("filter-error.json"),
     PATHS("paths.json"),
     FORMAT("format.json"),
     /** Written first and deleted last, so it shows that the other files are a node's. */

@@ -3,17 +3,17 @@ package io.wgfabric.protocol.internal.storage;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
 import io.wgfabric.protocol.internal.crypto.SecretCipher;
+import io.wgfabric.protocol.internal.local.LocalApiConnection;
+import io.wgfabric.protocol.internal.local.LocalApiMethod;
+import io.wgfabric.protocol.internal.local.LocalApiServer;
 import java.io.IOException;
-import java.net.UnixDomainSocketAddress;
-import java.nio.ByteBuffer;
-import java.nio.channels.SelectionKey;
-import java.nio.channels.Selector;
-import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.Optional;
 
 /**
  * Reads and writes the files that hold private keys and credentials. They are encrypted on a manager that has a
@@ -24,7 +24,7 @@ public final class SecretFileCipher {
     private static final String HEADER = "wgfabric encrypted file\n";
 
     private static final String PURPOSE = "secret file";
-    private static final long KEY_TIMEOUT_MILLIS = 10_000;
+    private static final Duration KEY_TIMEOUT = Duration.ofSeconds(10);
 
     private interface FileFunction<T> {
         T apply(Path file) throws IOException;
@@ -52,18 +52,19 @@ public final class SecretFileCipher {
         return new SecretFileCipher(file -> requestKey(nodeDirectory, file), SecretFileCipher::isEncrypted);
     }
 
+    /** Supplies the key to the commands that use {@link #withoutKey}. */
+    public static void serveKey(LocalApiServer server, byte[] key) {
+        server.register(
+                LocalApiMethod.GET_FILE_KEY,
+                (argument, connection) -> Optional.of(Base64.getEncoder().encodeToString(key)));
+    }
+
     private static SecretCipher requestKey(Path nodeDirectory, Path file) throws IOException {
-        try (SocketChannel socket =
-                        SocketChannel.open(UnixDomainSocketAddress.of(NodeDataFileName.KEY_SOCKET.in(nodeDirectory)));
-                Selector selector = Selector.open()) {
-            socket.configureBlocking(false).register(selector, SelectionKey.OP_READ);
-            ByteBuffer key = ByteBuffer.allocate(SecretCipher.KEY_BYTES);
-            while (key.hasRemaining()) {
-                if (selector.select(ready -> {}, KEY_TIMEOUT_MILLIS) == 0 || socket.read(key) < 0) {
-                    throw new IOException("the manager did not send the key");
-                }
-            }
-            return new SecretCipher(key.array());
+        try {
+            String key = LocalApiConnection.call(
+                            NodeDataFileName.API_SOCKET.in(nodeDirectory), LocalApiMethod.GET_FILE_KEY, "", KEY_TIMEOUT)
+                    .orElseThrow(() -> new IOException("the manager is not running"));
+            return new SecretCipher(Base64.getDecoder().decode(key));
         } catch (IOException e) {
             throw new IOException(
                     file + " is encrypted and works only in the data directory of its running manager;"

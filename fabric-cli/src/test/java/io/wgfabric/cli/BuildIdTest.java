@@ -9,14 +9,14 @@ import java.io.InputStream;
 import java.lang.reflect.Method;
 import org.junit.jupiter.api.Test;
 
-class LocalCliSocketConnectionTest {
+class BuildIdTest {
     /**
      * A class loader whose classes have no code source location. Java 25 loads classes this way from a CDS archive
      * whose JARs were moved.
      */
     private static final class LocationlessClassLoader extends ClassLoader {
         LocationlessClassLoader() {
-            super(LocalCliSocketConnection.class.getClassLoader());
+            super(FabricMain.class.getClassLoader());
         }
 
         Class<?> define(Class<?> original) throws IOException {
@@ -29,9 +29,7 @@ class LocalCliSocketConnectionTest {
 
     @Test
     void buildIdFallsBackToVersionWithoutCodeLocation() throws Exception {
-        Method buildId = new LocationlessClassLoader()
-                .define(LocalCliSocketConnection.class)
-                .getDeclaredMethod("buildId");
+        Method buildId = new LocationlessClassLoader().define(FabricMain.class).getDeclaredMethod("buildId");
         buildId.setAccessible(true);
 
         assertEquals(BuildVersion.text(), buildId.invoke(null));

@@ -1,4 +1,4 @@
-package io.wgfabric.agent.internal;
+package io.wgfabric.agent.internal.settings;
 
 import io.wgfabric.agent.internal.firewall.ForwardingConfigurator;
 import io.wgfabric.agent.internal.paths.PathReport;
@@ -8,7 +8,6 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.NodeDataDirectory;
 import io.wgfabric.protocol.internal.storage.NodeDataFileName;
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -16,43 +15,25 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Stores host-specific state in the data directory. This covers the local administrator's settings and the changes that
  * the agent made to the host. A netmap cannot override them. Each file is updated atomically; there is no other
- * synchronization.
+ * synchronization. The agent does not watch the files, so a command that saves a setting must then ask it to reload.
  */
 public final class HostSettingsStore implements PathReport.Store {
     private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
 
     private final NodeDataDirectory directory;
 
-    // Every reconcile pass checks these files. Unlike Files, File reports a missing file without an exception.
-    private final List<File> settingsFiles;
-    private final File quarantineFile;
-
     public HostSettingsStore(LocalNodeStore store) {
         directory = store.files();
-        settingsFiles = Stream.of(
-                        NodeDataFileName.EXIT_NODE,
-                        NodeDataFileName.ADVERTISED_ROUTES,
-                        NodeDataFileName.ROUTES_WITHOUT_SNAT,
-                        NodeDataFileName.DECLINED_ROUTES,
-                        NodeDataFileName.DNS)
-                .map(name -> directory.resolve(name).toFile())
-                .toList();
-        quarantineFile = directory.resolve(NodeDataFileName.QUARANTINE).toFile();
     }
 
-    record ExitNodeSetting(@Nullable NodeId node) {}
+    private record ExitNodeSetting(@Nullable NodeId node) {}
 
     private record RouteList(List<Prefix> routes) {}
-
-    private record QuarantineState(String reason) {}
-
-    private record FilterError(String message) {}
 
     private record DnsSetting(boolean enabled) {}
 
@@ -62,16 +43,16 @@ public final class HostSettingsStore implements PathReport.Store {
      */
     private record ForwardingState(String bootId, Set<String> families) {}
 
-    Optional<ExitNodeSetting> exitNode() throws IOException {
-        return directory.readIfExists(NodeDataFileName.EXIT_NODE, ExitNodeSetting.class);
+    /** Returns the exit node that this host uses, or null if it uses none. */
+    public @Nullable NodeId selectedExitNode() throws IOException {
+        return directory
+                .readIfExists(NodeDataFileName.EXIT_NODE, ExitNodeSetting.class)
+                .map(ExitNodeSetting::node)
+                .orElse(null);
     }
 
-    @Nullable NodeId selectedExitNode() throws IOException {
-        return exitNode().map(ExitNodeSetting::node).orElse(null);
-    }
-
-    void saveExitNode(ExitNodeSetting exit) throws IOException {
-        directory.write(NodeDataFileName.EXIT_NODE, exit);
+    public void saveExitNode(@Nullable NodeId node) throws IOException {
+        directory.write(NodeDataFileName.EXIT_NODE, new ExitNodeSetting(node));
     }
 
     /** Returns the subnets that this node advertises. The agent forwards to no others, regardless of the netmap. */
@@ -91,7 +72,7 @@ public final class HostSettingsStore implements PathReport.Store {
         return readRoutes(NodeDataFileName.ROUTES_WITHOUT_SNAT);
     }
 
-    /** Replaces the {@link #routesWithoutSnat}. A running agent applies them to new connections within seconds. */
+    /** Replaces the {@link #routesWithoutSnat}. They apply to new connections. */
     public void saveRoutesWithoutSnat(List<Prefix> routes) throws IOException {
         directory.write(NodeDataFileName.ROUTES_WITHOUT_SNAT, new RouteList(routes));
     }
@@ -102,7 +83,7 @@ public final class HostSettingsStore implements PathReport.Store {
     }
 
     /**
-     * Replaces the {@link #declinedRoutes}. A running agent applies them within seconds.
+     * Replaces the {@link #declinedRoutes}.
      *
      * @throws IllegalArgumentException if there are more than {@link ClusterLimits#MAX_ROUTES}
      */
@@ -122,7 +103,7 @@ public final class HostSettingsStore implements PathReport.Store {
     }
 
     /** Returns whether node names are added to this host's {@code /etc/hosts}. */
-    boolean isDnsEnabled() throws IOException {
+    public boolean isDnsEnabled() throws IOException {
         return directory
                 .readIfExists(NodeDataFileName.DNS, DnsSetting.class)
                 .map(DnsSetting::enabled)
@@ -131,48 +112,6 @@ public final class HostSettingsStore implements PathReport.Store {
 
     public void saveDnsEnabled(boolean enabled) throws IOException {
         directory.write(NodeDataFileName.DNS, new DnsSetting(enabled));
-    }
-
-    /** Returns a number that changes whenever the exit node, route or DNS setting changes. */
-    long settingsVersion() {
-        long version = 0;
-        for (File file : settingsFiles) {
-            version += file.lastModified();
-        }
-        return version;
-    }
-
-    /** Returns why this node is quarantined, as last recorded by its agent. */
-    public Optional<String> quarantineReason() throws IOException {
-        return directory
-                .readIfExists(NodeDataFileName.QUARANTINE, QuarantineState.class)
-                .map(QuarantineState::reason);
-    }
-
-    /** Stores why this node is quarantined, or deletes the record if the reason is null. */
-    void saveQuarantineReason(@Nullable String reason) throws IOException {
-        if (reason == null) {
-            if (quarantineFile.exists()) {
-                directory.delete(NodeDataFileName.QUARANTINE);
-            }
-        } else if (!reason.equals(quarantineReason().orElse(null))) {
-            directory.write(NodeDataFileName.QUARANTINE, new QuarantineState(reason));
-        }
-    }
-
-    /** Returns why the agent could not install its packet filter, and the consequence; empty if it could. */
-    public Optional<String> filterError() throws IOException {
-        return directory
-                .readIfExists(NodeDataFileName.FILTER_ERROR, FilterError.class)
-                .map(FilterError::message);
-    }
-
-    void saveFilterError(String message) throws IOException {
-        if (message.isEmpty()) {
-            directory.delete(NodeDataFileName.FILTER_ERROR);
-        } else {
-            directory.write(NodeDataFileName.FILTER_ERROR, new FilterError(message));
-        }
     }
 
     /** Returns the agent's last report of its paths. An unreadable report counts as missing. */

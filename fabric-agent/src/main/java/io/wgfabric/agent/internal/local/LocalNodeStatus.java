@@ -1,5 +1,7 @@
-package io.wgfabric.agent.internal;
+package io.wgfabric.agent.internal.local;
 
+import io.wgfabric.agent.internal.AgentState;
+import io.wgfabric.agent.internal.DesiredTunnelStateFactory;
 import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.internal.firewall.DropStatistics;
 import io.wgfabric.agent.internal.firewall.FirewallConflictDetector;
@@ -8,6 +10,7 @@ import io.wgfabric.agent.internal.firewall.PacketFilter;
 import io.wgfabric.agent.internal.host.TunnelView;
 import io.wgfabric.agent.internal.paths.PathReport;
 import io.wgfabric.agent.internal.paths.PingProber;
+import io.wgfabric.agent.internal.settings.HostSettingsStore;
 import io.wgfabric.agent.internal.underlay.LocalSubnets;
 import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
 import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
@@ -98,15 +101,8 @@ public record LocalNodeStatus(
             long sentBytes,
             @Nullable Double roundTripMillis) {}
 
-    /**
-     * Reads the status of the local node, and pings the peers that are in use. May block for several seconds.
-     *
-     * @param agentRunning false if the agent's stored connections are outdated
-     * @param probe whether to ping all peers, which wakes the idle pairs
-     * @throws IOException if the data directory is unreadable or has no joined node
-     * @throws NetworkConfigException if the interfaces cannot be read
-     */
-    public static LocalNodeStatus read(LocalNodeStore store, boolean agentRunning, boolean probe) throws IOException {
+    /** Opens the tunnel of a node that has an interface on this host. */
+    static TunnelView hostTunnel(LocalNodeStore store) throws IOException {
         IdentityStore.Identity identity = store.identity();
         String interfaceName = identity.interfaceName();
         if (interfaceName == null) {
@@ -116,23 +112,22 @@ public record LocalNodeStatus(
                 WireGuardBackendFactory.openForMaintenance(interfaceName, store.wireGuardPublicKeys());
         var denied =
                 new PacketFilter(new NftablesFirewall(), interfaceName).drops().recentlyDenied();
-        return read(
-                store,
-                new TunnelView(interfaceName, tunnel.description(), tunnel::read, PingProber::isAnswered, denied),
-                agentRunning,
-                probe);
+        return new TunnelView(interfaceName, tunnel.description(), tunnel::read, PingProber::isAnswered, denied);
     }
 
-    /** Like {@link #read(LocalNodeStore, boolean, boolean)}, for a tunnel that need not be an interface of the host. */
-    public static LocalNodeStatus read(LocalNodeStore store, TunnelView tunnel, boolean agentRunning, boolean probe)
+    /**
+     * Reads the status of the local node, and pings the peers that are in use. May block for several seconds.
+     *
+     * @param probe whether to ping all peers, which wakes the idle pairs
+     * @throws IOException if the data directory is unreadable or has no joined node
+     * @throws NetworkConfigException if the interfaces cannot be read
+     */
+    static LocalNodeStatus read(LocalNodeStore store, TunnelView tunnel, Supplier<AgentState> agent, boolean probe)
             throws IOException {
         IdentityStore.Identity identity = store.identity();
         Netmap netmap = store.netmap();
         ObservedWireGuardState actual = tunnel.interfaces().get();
-        Supplier<PathReport> paths = () -> new HostSettingsStore(store)
-                .pathReport()
-                .filter(report -> agentRunning)
-                .orElse(PathReport.INITIAL);
+        Supplier<PathReport> paths = () -> agent.get().paths();
         List<PeerStatus> peers = new PeerStatusReader(netmap, identity.node(), tunnel, paths).read(probe);
         return new LocalNodeStatus(
                 identity.cluster(),
@@ -146,7 +141,7 @@ public record LocalNodeStatus(
                 actual.main().up(),
                 peers,
                 exit(store, netmap, actual, peers),
-                collectWarnings(store, netmap, identity),
+                collectWarnings(agent.get(), netmap, identity),
                 tunnel.denied(),
                 new HostSettingsStore(store).declinedRoutes(),
                 netmap.member(identity.node())
@@ -154,28 +149,11 @@ public record LocalNodeStatus(
                         .orElse(List.of()));
     }
 
-    /**
-     * Returns the UDP port on which the node's main interface listens, or 0 if there is no such interface.
-     *
-     * @throws NetworkConfigException if the interfaces cannot be read
-     */
-    public static int listenPort(LocalNodeStore store) throws IOException {
-        String interfaceName = store.identity().interfaceName();
-        return interfaceName == null
-                ? 0
-                : WireGuardBackendFactory.openForMaintenance(interfaceName, store.wireGuardPublicKeys())
-                        .read()
-                        .main()
-                        .listenPort();
-    }
-
-    private static List<String> collectWarnings(LocalNodeStore store, Netmap netmap, IdentityStore.Identity identity)
-            throws IOException {
+    private static List<String> collectWarnings(AgentState agent, Netmap netmap, IdentityStore.Identity identity) {
         List<String> messages = new ArrayList<>();
-        new HostSettingsStore(store)
-                .quarantineReason()
+        Optional.ofNullable(agent.quarantineReason())
                 .ifPresent(reason -> messages.add("tunnels are down: this node is quarantined (" + reason + ")"));
-        new HostSettingsStore(store).filterError().ifPresent(messages::add);
+        Optional.ofNullable(agent.filterWarning()).ifPresent(messages::add);
         String interfaceName = identity.interfaceName();
         if (interfaceName != null) {
             messages.addAll(0, warnings(netmap, interfaceName, LocalSubnets.attached()));
@@ -237,7 +215,7 @@ public record LocalNodeStatus(
     }
 
     /** Returns a copy that lists the given warning first. */
-    public LocalNodeStatus withWarning(String warning) {
+    LocalNodeStatus withWarning(String warning) {
         List<String> all = Stream.concat(Stream.of(warning), warnings.stream()).toList();
         return new LocalNodeStatus(
                 cluster,

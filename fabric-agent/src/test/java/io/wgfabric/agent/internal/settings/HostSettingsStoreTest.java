@@ -1,9 +1,8 @@
-package io.wgfabric.agent.internal;
+package io.wgfabric.agent.internal.settings;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Prefix;
@@ -27,15 +26,11 @@ class HostSettingsStoreTest {
     void hostSettingsPersistUntilErase() throws IOException {
         LocalNodeStore store = store();
         store.beginJoin("hash");
-        assertTrue(new HostSettingsStore(store).exitNode().isEmpty());
-        new HostSettingsStore(store).saveExitNode(new HostSettingsStore.ExitNodeSetting(NodeId.of(7)));
-        assertEquals(
-                NodeId.of(7),
-                new HostSettingsStore(store()).exitNode().orElseThrow().node());
-        new HostSettingsStore(store).saveExitNode(new HostSettingsStore.ExitNodeSetting(null));
-        assertNull(
-                new HostSettingsStore(store()).exitNode().orElseThrow().node(),
-                "a cleared exit node must be stored as null");
+        assertNull(new HostSettingsStore(store).selectedExitNode());
+        new HostSettingsStore(store).saveExitNode(NodeId.of(7));
+        assertEquals(NodeId.of(7), new HostSettingsStore(store()).selectedExitNode());
+        new HostSettingsStore(store).saveExitNode(null);
+        assertNull(new HostSettingsStore(store()).selectedExitNode(), "a cleared exit node must be stored as null");
         new HostSettingsStore(store).saveAdvertisedRoutes(List.of(Prefix.parse("10.3.1.0/24")));
         new HostSettingsStore(store).saveRoutesWithoutSnat(List.of(Prefix.parse("0.0.0.0/0")));
         new HostSettingsStore(store).saveDeclinedRoutes(List.of(Prefix.parse("::/0")));

@@ -1,4 +1,4 @@
-package io.wgfabric.agent.internal;
+package io.wgfabric.agent.internal.local;
 
 import static io.wgfabric.agent.internal.TestFixtures.addresses;
 import static io.wgfabric.agent.internal.TestFixtures.netmapOf;

@@ -1,9 +1,11 @@
-package io.wgfabric.agent.internal;
+package io.wgfabric.agent.internal.local;
 
+import io.wgfabric.agent.internal.DesiredTunnelStateFactory;
+import io.wgfabric.agent.internal.RouteConfigFactory;
 import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.internal.firewall.NftablesFirewall;
 import io.wgfabric.agent.internal.firewall.OverlayTrafficLeakGuard;
-import io.wgfabric.agent.internal.paths.PathReport;
+import io.wgfabric.agent.internal.settings.HostSettingsStore;
 import io.wgfabric.agent.internal.underlay.LocalNetworkMonitor;
 import io.wgfabric.agent.internal.wireguard.DesiredWireGuardState;
 import io.wgfabric.agent.internal.wireguard.RouteConfig;
@@ -44,13 +46,14 @@ public final class ExitNodeSelector {
                                 + "ID; see 'fabric node list'"));
         requireUsable(netmap, identity.node(), exit);
         NodeId previous = new HostSettingsStore(store).selectedExitNode();
-        new HostSettingsStore(store).saveExitNode(new HostSettingsStore.ExitNodeSetting(exit.id()));
+        new HostSettingsStore(store).saveExitNode(exit.id());
         try {
             apply(store, identity);
         } catch (IOException e) {
-            new HostSettingsStore(store).saveExitNode(new HostSettingsStore.ExitNodeSetting(previous));
+            new HostSettingsStore(store).saveExitNode(previous);
             throw e;
         }
+        new AgentApiClient(store).reloadSettings();
         return exit;
     }
 
@@ -77,7 +80,7 @@ public final class ExitNodeSelector {
      */
     public static void clear(LocalNodeStore store) throws IOException {
         IdentityStore.Identity identity = store.identity();
-        new HostSettingsStore(store).saveExitNode(new HostSettingsStore.ExitNodeSetting(null));
+        new HostSettingsStore(store).saveExitNode(null);
         String interfaceName = identity.interfaceName();
         try {
             apply(store, identity);
@@ -88,9 +91,13 @@ public final class ExitNodeSelector {
                 apply(store, interfaceName, RouteConfig.empty(Set.of(identity.mainPort(), identity.sparePort())));
             }
         }
+        new AgentApiClient(store).reloadSettings();
     }
 
-    /** Updates the host's routing for the selected exit node. A running agent then configures the WireGuard peer. */
+    /**
+     * Updates the host's routing for the selected exit node. This does not rely on the agent, because the host must also
+     * be able to block or restore its internet access while the agent is stopped, hung or quarantined.
+     */
     private static void apply(LocalNodeStore store, IdentityStore.Identity identity) throws IOException {
         String interfaceName = identity.interfaceName();
         if (interfaceName == null) {
@@ -108,10 +115,8 @@ public final class ExitNodeSelector {
         Collection<Prefix> excluded = routing.loadExcludedRanges(netmap, self, networks.attached());
         DesiredWireGuardState desired = networks.restrictToSupported(DesiredTunnelStateFactory.withoutPeers(
                 netmap, self, store.keyStore().keys(), excluded));
-        Set<Integer> agentPorts = Set.copyOf(new HostSettingsStore(store)
-                .pathReport()
-                .orElse(PathReport.INITIAL)
-                .agentPorts());
+        Set<Integer> agentPorts =
+                Set.copyOf(new AgentApiClient(store).state().paths().agentPorts());
         apply(
                 store,
                 interfaceName,

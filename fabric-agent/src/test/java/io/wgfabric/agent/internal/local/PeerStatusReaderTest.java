@@ -1,4 +1,4 @@
-package io.wgfabric.agent.internal;
+package io.wgfabric.agent.internal.local;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

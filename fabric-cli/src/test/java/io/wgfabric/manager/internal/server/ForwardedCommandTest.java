@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.cli.FabricMain;
+import io.wgfabric.manager.internal.storage.DataDirectory;
 import io.wgfabric.protocol.internal.storage.NodeDataFileName;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -27,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(180)
 @Tag("integration")
-class LocalCliSocketServerTest {
+class ForwardedCommandTest {
     /** The maximum number of classes that the CLI may load. Running a command in-process loads about 4,500. */
     private static final int MAX_LOADED_CLASSES = Runtime.version().feature() == 17 ? 1_000 : 1_150;
 
@@ -89,7 +90,7 @@ class LocalCliSocketServerTest {
     }
 
     private static Path socket() {
-        return NodeDataFileName.COMMAND_SOCKET.in(manager.dataDirectory());
+        return NodeDataFileName.API_SOCKET.in(DataDirectory.nodeDirectory(manager.dataDirectory()));
     }
 
     @Test

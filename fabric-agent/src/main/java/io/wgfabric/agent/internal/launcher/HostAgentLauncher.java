@@ -1,10 +1,14 @@
-package io.wgfabric.agent.internal;
+package io.wgfabric.agent.internal.launcher;
 
+import io.wgfabric.agent.internal.Agent;
+import io.wgfabric.agent.internal.ClusterLeaveClient;
 import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.internal.dns.DnsConfigurator;
 import io.wgfabric.agent.internal.firewall.NftablesFirewall;
+import io.wgfabric.agent.internal.local.AgentApi;
 import io.wgfabric.agent.internal.underlay.LocalSubnets;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.protocol.internal.local.LocalApiServer;
 import io.wgfabric.protocol.internal.node.AgentLauncher;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
@@ -45,8 +49,10 @@ public final class HostAgentLauncher implements AgentLauncher {
     }
 
     @Override
-    public RunningAgent start(LocalNodeStore store, String localManager) throws IOException {
-        return Agent.start(store, List.of(localManager));
+    public RunningAgent start(LocalNodeStore store, String localManager, LocalApiServer localApi) throws IOException {
+        Agent agent = Agent.start(store, List.of(localManager));
+        AgentApi.register(localApi, agent, store);
+        return agent;
     }
 
     @Override

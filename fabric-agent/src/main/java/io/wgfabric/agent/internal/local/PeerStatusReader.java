@@ -1,7 +1,7 @@
-package io.wgfabric.agent.internal;
+package io.wgfabric.agent.internal.local;
 
-import io.wgfabric.agent.internal.LocalNodeStatus.PeerStatus;
 import io.wgfabric.agent.internal.host.TunnelView;
+import io.wgfabric.agent.internal.local.LocalNodeStatus.PeerStatus;
 import io.wgfabric.agent.internal.paths.PathPhase;
 import io.wgfabric.agent.internal.paths.PathReport;
 import io.wgfabric.agent.internal.paths.PingProber;
@@ -31,7 +31,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Determines the path to each peer from WireGuard's state, the agent's stored report, and pings. For a single use. */
+/** Determines the path to each peer from WireGuard's state, the agent's report, and pings. For a single use. */
 final class PeerStatusReader {
     private static final int PING_CONCURRENCY = 32;
     private static final double NANOS_PER_MILLI = 1_000_000.0;
@@ -41,7 +41,7 @@ final class PeerStatusReader {
 
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(60);
 
-    /** The agent stores a new connection within about a second. */
+    /** The agent reports a new connection within about a second. */
     private static final int MAX_REPORT_READS = 12;
 
     private static final long REPORT_READ_INTERVAL_MILLIS = 250;

@@ -1,0 +1,16 @@
+package io.wgfabric.agent.internal;
+
+import io.wgfabric.agent.internal.paths.PathReport;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What only a running agent knows about its node.
+ *
+ * @param quarantineReason why the node is quarantined; null if it is not
+ * @param filterWarning why the packet filter is not installed, and the consequence; null if it is
+ */
+public record AgentState(
+        @Nullable String quarantineReason, @Nullable String filterWarning, PathReport paths) {
+    /** Stands in for the state of an agent that is stopped or does not respond. */
+    public static final AgentState UNKNOWN = new AgentState(null, null, PathReport.INITIAL);
+}

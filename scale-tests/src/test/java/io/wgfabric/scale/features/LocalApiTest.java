@@ -1,0 +1,86 @@
+package io.wgfabric.scale.features;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.scale.support.NamespaceTestBase;
+import io.wgfabric.simulation.cluster.FabricNode;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Tests local commands on nodes that are running, hung or stopped. Requires root, nft, setpriv and socat. */
+@Tag("features")
+final class LocalApiTest extends NamespaceTestBase {
+    private static final int ROOT = 0;
+    private static final int NOBODY = 65534;
+
+    private final FabricNode manager = cluster.managers().get(0);
+    private final FabricNode web = addPeer("web");
+
+    LocalApiTest() {
+        super(1, "event", "takes effect after");
+        cluster.awaitMesh().requireComplete();
+    }
+
+    private static void assertStatusMatches(FabricNode node, String regex) {
+        String status = node.runCli("peer", "status", "--probe");
+        assertTrue(Pattern.compile(regex, Pattern.DOTALL).matcher(status).find(), status);
+    }
+
+    /** Makes the socket accessible to all users, and sends it a request frame as one of them. */
+    private String requestStateAs(int user) {
+        return web.host().sh("""
+                cd "$1" && chmod 711 . && chmod 666 api.sock &&
+                printf '\\1\\0\\0\\0\\20GET_AGENT_STATE\\0' |
+                  setpriv --reuid "$2" socat -d -d -t 30 - UNIX-CONNECT:api.sock 2>&1 | tr -cd '[:print:]'
+                """, web.local().dataDirectory(), user);
+    }
+
+    @Order(1)
+    @Test
+    void managerShowsItsPeers() {
+        assertStatusMatches(manager, "wgf0 is up.*web +" + web.v4() + " +(direct|relayed)");
+        assertEquals("[]", manager.runCliJson("peer", "status").path("warnings").toString());
+    }
+
+    @Order(2)
+    @Test
+    void servesNoOtherUserWhateverTheFileMode() {
+        assertTrue(requestStateAs(ROOT).contains("agentPorts"));
+
+        String output = requestStateAs(NOBODY);
+        assertTrue(output.contains("successfully connected"), output);
+        assertFalse(output.contains("agentPorts"), output);
+    }
+
+    @Order(3)
+    @Test
+    void showsInterfaceOfHungAgent() {
+        web.pause();
+        try {
+            assertStatusMatches(web, "wgf0 is up.*WARNING: the node does not respond");
+        } finally {
+            web.unpause();
+        }
+    }
+
+    @Order(4)
+    @Test
+    void savesSettingWhileAgentIsStopped() {
+        web.kill();
+        web.runCli("peer", "decline-routes", "10.3.1.0/24");
+
+        assertStatusMatches(web, "Declined routes: 10.3.1.0/24.*not running.*'fabric peer run'");
+    }
+
+    @Order(5)
+    @Test
+    void stoppedManagerNamesItsStartCommand() {
+        manager.kill();
+
+        assertStatusMatches(manager, "not running.*'fabric server run'");
+    }
+}
