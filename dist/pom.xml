@@ -35,7 +35,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-clean-plugin</artifactId>
         <executions>
-          <!-- Removes stale jars of earlier builds. -->
+          <!-- Removes stale jars. -->
           <execution>
             <id>clean-stale-jars</id>
             <phase>initialize</phase>

@@ -40,25 +40,11 @@ public record CreateTokenRequest(
         @Nullable Long graceSeconds,
         @Nullable NodeName name) {
 
-    /** Creates a request for a token whose nodes choose their own names. */
-    public CreateTokenRequest(
-            String role,
-            @Nullable Long ttlSeconds,
-            @Nullable Integer uses,
-            @Nullable List<String> tags,
-            @Nullable Address address,
-            @Nullable Boolean ephemeral,
-            @Nullable Instant notBefore,
-            @Nullable Boolean needsApproval,
-            @Nullable Long graceSeconds) {
-        this(role, ttlSeconds, uses, tags, address, ephemeral, notBefore, needsApproval, graceSeconds, null);
-    }
-
     /**
      * Returns a request for a join token that is valid immediately. It allows {@code uses} joins; 0 means unlimited.
      */
     public static CreateTokenRequest of(NodeRole role, Duration ttl, int uses) {
-        return new CreateTokenRequest(role.text(), ttl.toSeconds(), uses, null, null, null, null, null, null);
+        return new CreateTokenRequest(role.text(), ttl.toSeconds(), uses, null, null, null, null, null, null, null);
     }
 
     /** Returns a builder for a join token request. By default, the token admits one peer and lasts one hour. */

@@ -151,7 +151,9 @@ class ApiValueTypesTest {
     @ParameterizedTest
     @ValueSource(strings = {"host", "host:", ":1", "host:x", "host:123456"})
     void rejectsMalformedManagerAddress(String text) {
-        assertThrows(IllegalArgumentException.class, () -> new ManagerEndpoints(text, "host:1"));
+        assertThrows(
+                IllegalArgumentException.class,
+                () -> new ManagerEndpoints(text, "host:1", 1, Bytes.of(new byte[ManagerEndpoints.KEY_BYTES])));
     }
 
     @Test

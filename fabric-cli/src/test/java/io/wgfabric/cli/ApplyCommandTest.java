@@ -153,7 +153,7 @@ class ApplyCommandTest extends ClusterTestBase {
                 List.of("admin"), view.operators().stream().map(Operator::name).toList());
         assertEquals(Optional.empty(), state.accessPolicy());
         assertEquals(
-                new DnsSettings("fabric.internal", List.of(new DnsRecord(new NodeName("db"), "10.0.0.98"))),
+                new DnsSettings("fabric.internal", List.of(new DnsRecord(new NodeName("db"), "10.0.0.98")), List.of()),
                 state.dns());
         assertTrue(view.tokens().stream().allMatch(token -> token.revoked() != null || token.name() != null));
         assertEquals(Topology.HUB, state.meshSettings().topology());

@@ -279,7 +279,8 @@ class EmbeddedFabricTest {
 
     @Test
     void removesOfflineEphemeralNode() {
-        var token = issue("ephemeral", new CreateTokenRequest("peer", null, 0, null, null, true, null, null, null));
+        var token =
+                issue("ephemeral", new CreateTokenRequest("peer", null, 0, null, null, true, null, null, null, null));
         JoinResponse online = join(request(token.text(), "stays", "j1"));
         JoinResponse offline = join(request(token.text(), "goes", "j2"));
         controller.tick();

@@ -76,7 +76,8 @@ final class NodeConfigTest extends InMemoryFabricTestBase {
         joinHub();
         var devices = new AgentlessDeviceService(
                 replica, keyring, fabric.rejections(), new NodePresenceTracker(clock), view -> sealingKey);
-        await(devices.setGateways(SHOP, newRequestId(), new SetGatewaysRequest(List.of("hub"), null, null, null)));
+        await(devices.setGateways(
+                SHOP, newRequestId(), new SetGatewaysRequest(List.of("hub"), null, null, null, null)));
         NodeName name = new NodeName("phone");
         PublicKey key = PublicKey.parse("AQIDBAUGBwgJCgsMDQ4PEBESExQVFhcYGRobHB0eHyA=");
         await(devices.add(SHOP, newRequestId(), new AddDeviceRequest(name, key, null, null, null, null, null), key));

@@ -81,7 +81,7 @@ final class NetmapReceiver implements AutoCloseable {
     }
 
     /**
-     * Reopens the netmap stream on a new connection. Call this after the client certificate or an address has changed.
+     * Reopens the watch stream on a new connection. Call this after the client certificate or an address has changed.
      */
     void reopen() {
         watch.reopen();
@@ -113,7 +113,7 @@ final class NetmapReceiver implements AutoCloseable {
         return watch.streamCount();
     }
 
-    /** Returns the ID of the open netmap stream. IDs count up from 1; 0 means that none is open. */
+    /** Returns the ID of the open watch stream. IDs count up from 1; 0 means that none is open. */
     long currentStream() {
         return watch.currentStream();
     }
@@ -179,7 +179,7 @@ final class NetmapReceiver implements AutoCloseable {
             return tryApply(() -> netmapStore.acceptDelta(line)) && !netmapStore.needsFull();
         }
 
-        /** Applies a netmap update. Returns whether the netmap stream is still usable. */
+        /** Applies a netmap update. Returns whether the watch stream is still usable. */
         private boolean tryApply(NetmapUpdate update) {
             try {
                 accept(update.apply());

@@ -174,7 +174,7 @@ final class StatusReporter {
     }
 
     /**
-     * Returns the time of the last contact with a manager. Heartbeats and the netmap stream both count. Null before the
+     * Returns the time of the last contact with a manager. Heartbeats and the watch stream both count. Null before the
      * first contact.
      */
     @Nullable Instant lastContact() {
@@ -253,7 +253,7 @@ final class StatusReporter {
         boolean subnetsDue = suppressor.isPeriodStart(NETWORK_REFRESH_PERIOD);
         endpoints.refreshUnderlay(netmap, subnetsDue, suppressor.isPeriodStart(LEAK_CHECK_PERIOD));
         if (receiver.isQuarantined()) {
-            // Managers reject heartbeats from a quarantined node. The netmap stream reports its release.
+            // Managers reject heartbeats from a quarantined node. The watch stream reports its release.
             return;
         }
         rotator.rotateIfKeysMissing(receiver.self());

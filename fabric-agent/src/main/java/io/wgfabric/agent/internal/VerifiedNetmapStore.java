@@ -74,7 +74,7 @@ public final class VerifiedNetmapStore {
     }
 
     /**
-     * Returns the URL query string for opening a netmap stream. It names the stored version, so that the manager sends
+     * Returns the URL query string for opening a watch stream. It names the stored version, so that the manager sends
      * only missing updates.
      */
     String watchQuery(boolean full) {

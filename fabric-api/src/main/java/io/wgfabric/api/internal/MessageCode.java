@@ -92,12 +92,10 @@ public enum MessageCode {
     ADDRESS_IN_COOLDOWN("address %s was recently released and cannot be reused until %s; choose another"),
 
     // Devices and gateways
-    GATEWAYS_SET("%s at %s, key %s%s"),
+    GATEWAYS_SET("%s at %s, key %s"),
     GATEWAY_LIMIT_REACHED(
             "a cluster can have at most %s gateways (nodes that agentless devices, such as phones, connect to)"),
     GATEWAYS_CHANGED_CONCURRENTLY("another request changed the settings for agentless devices; retry this request"),
-    GATEWAY_KEY_IN_USE(
-            "importing a WireGuard server would disconnect the existing agentless devices; remove them first"),
     GATEWAY_NOT_HUB("agentless devices, such as phones, can connect only through a hub (a node that relays traffic);"
             + " run 'fabric node hub %s' first"),
     GATEWAY_PORT_CONFLICT("devices need UDP port %s, which node %s uses for its own tunnels; run 'fabric peer set-port"
@@ -132,7 +130,6 @@ public enum MessageCode {
             "the gateways can have only one key, so the import would disconnect the existing devices; remove"
                     + " them first, and add them again afterward"),
     SERVER_IMPORTED("%s at %s, key %s, pools %s, routes %s, %s devices"),
-    SUFFIX_DEVICES_IMPORTED(", %s devices imported"),
 
     // The cluster
     CLUSTER_EXISTS("cluster %s is already initialized; start it with 'fabric server run'"),
@@ -201,6 +198,12 @@ public enum MessageCode {
     USABLE_ADDRESSES_CHANGED("usable addresses %s"),
     LAST_MANAGER_REMOVAL("the last manager cannot be removed; add another one first"),
     NODE_REMOVED("name %s: %s"),
+    LEFT("left"),
+    REMOVED("removed"),
+    EXPIRED("expired"),
+    EPHEMERAL_NODE_OFFLINE("ephemeral node offline for %s s"),
+    EPHEMERAL_NODE_REPLACED("ephemeral node replaced by a new node"),
+    MANAGER_REPLACED("replaced by a new manager after losing its data directory"),
     RENEWAL_OF_MANAGER("manager %s renews its own certificate when it starts; start it with 'fabric server run'"),
     RENEWAL_OF_PENDING_NODE("node %s is pending approval; approve it with 'fabric node approve'"),
     RENEWAL_OF_QUARANTINED_NODE("node %s is quarantined; release it with 'fabric node release'"),
@@ -265,7 +268,6 @@ public enum MessageCode {
                     + " this request"),
     SECRETS_CHANGED_CONCURRENTLY(
             "cannot rotate the sealing key: the cluster's secrets do not match the request; retry"),
-    MANAGER_LACKS_ENCRYPTION_KEY("cannot rotate the sealing key until manager %s is upgraded"),
     MANAGERS_CHANGED_CONCURRENTLY("the set of managers changed during the rotation; retry the request"),
     SEALING_KEY_ROTATED("for %s managers"),
     SIGNING_ROTATION_IN_PROGRESS(

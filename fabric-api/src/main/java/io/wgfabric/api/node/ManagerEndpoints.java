@@ -2,7 +2,6 @@ package io.wgfabric.api.node;
 
 import io.wgfabric.api.common.Bytes;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The connection details that a manager advertises.
@@ -11,13 +10,9 @@ import org.jspecify.annotations.Nullable;
  * @param replication the {@code HOST:PORT} for Raft replication
  * @param maxFeatureLevel the highest feature level that its software supports
  * @param encryptionKey the public key with which secrets are encrypted for this manager, as an uncompressed P-256 point (SEC 1
- *     section 2.3.3); null if it has none
+ *     section 2.3.3)
  */
-public record ManagerEndpoints(
-        String api,
-        String replication,
-        int maxFeatureLevel,
-        @Nullable Bytes encryptionKey) {
+public record ManagerEndpoints(String api, String replication, int maxFeatureLevel, Bytes encryptionKey) {
     /** The length of a manager's public key, in bytes. */
     public static final int KEY_BYTES = 65;
 
@@ -34,14 +29,9 @@ public record ManagerEndpoints(
         if (maxFeatureLevel < 1) {
             throw new IllegalArgumentException("a manager's feature level must be at least 1, got " + maxFeatureLevel);
         }
-        if (encryptionKey != null && encryptionKey.length() != KEY_BYTES) {
+        if (encryptionKey.length() != KEY_BYTES) {
             throw new IllegalArgumentException("manager public key must be " + KEY_BYTES + " bytes");
         }
-    }
-
-    /** Creates an instance from the two addresses alone. It has feature level 1 and no encryption key. */
-    public ManagerEndpoints(String api, String replication) {
-        this(api, replication, 1, null);
     }
 
     private static void checkHostPort(String text) {

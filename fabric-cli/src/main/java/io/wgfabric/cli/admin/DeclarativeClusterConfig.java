@@ -117,7 +117,7 @@ public record DeclarativeClusterConfig(
             @Nullable SortedMap<String, SortedSet<String>> records,
             @Nullable SortedMap<String, List<Endpoint>> upstreams) {
         DnsConfig {
-            var unused = new DnsSettings(domain, List.of()); // validates the domain
+            var unused = new DnsSettings(domain, List.of(), List.of()); // validates the domain
             SortedMap<String, SortedSet<String>> targets = new TreeMap<>();
             orEmpty(records)
                     .forEach((name, values) -> values.forEach(target -> {

@@ -201,6 +201,7 @@ public final class ImportCommand extends AbstractApiCommand {
                 gatewayNames(inPlace, source),
                 endpointHost == null ? server.host() : endpointHost,
                 server.port(),
+                null,
                 null);
         ServerImporter importer =
                 new ServerImporter(api, server, gateways, routes(source, inPlace != null), source.local());

@@ -8,7 +8,7 @@ public final class Timing {
     public static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(5);
 
     /**
-     * How often a manager probes the netmap stream of a node that skips heartbeats. If that manager fails before it has
+     * How often a manager probes the watch stream of a node that skips heartbeats. If that manager fails before it has
      * shared a result, the node must reach another one within {@link #OFFLINE_AFTER} of the previous probe. That time
      * has to cover two intervals, the margin of the node's read timeout, a reconnect and a round of gossip.
      */
@@ -22,7 +22,7 @@ public final class Timing {
     public static final Duration IDLE_PROBE_INTERVAL = Duration.ofSeconds(8);
 
     /**
-     * The heartbeat interval of an idle node, whose manager probes its netmap stream instead. A second manager gets a
+     * The heartbeat interval of an idle node, whose manager probes its watch stream instead. A second manager gets a
      * copy at the same interval.
      */
     public static final Duration IDLE_HEARTBEAT_INTERVAL = HEARTBEAT_INTERVAL.multipliedBy(20);

@@ -65,7 +65,7 @@ public final class DosAttackerMain {
         }
     }
 
-    /** Attacks the managers as a malicious peer. It floods them with requests, netmap streams and endpoint changes. */
+    /** Attacks the managers as a malicious peer. It floods them with requests, watch streams and endpoint changes. */
     private void attackAsPeer(SimulatedNodeCredentials peer, List<String> managers) {
         ControlPlaneClient client = new ControlPlaneClient(peer.tls(), managers, null);
         String nodePath = "/v1/nodes/" + peer.node().id();

@@ -139,7 +139,7 @@ final class HostNameConflictTest extends NamespaceTestBase {
     @Test
     void managerKeepsItsUnderlayEndpointAfterRestart() {
         manager.kill();
-        // Earlier versions left the short name in the hosts file.
+        // A stale entry in the hosts file maps the short name to the manager's overlay address.
         manager.host().sh("sed 's/ m1.fabric.internal$/& m1/' /etc/hosts >/run/hosts; cat /run/hosts >/etc/hosts");
         manager.restart();
         FabricNode late = cluster.addPeer(useDnsServer(addHost("late")));

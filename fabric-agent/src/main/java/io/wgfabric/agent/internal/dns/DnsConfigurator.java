@@ -87,7 +87,7 @@ public final class DnsConfigurator {
     }
 
     /**
-     * Removes overlay names that an earlier agent left in the hosts file. A manager needs this for its underlay
+     * Removes overlay names that the last agent run left in the hosts file. A manager needs this for its underlay
      * addresses, which it resolves before its agent starts.
      *
      * @param endpoints each {@code HOST} or {@code HOST:PORT}

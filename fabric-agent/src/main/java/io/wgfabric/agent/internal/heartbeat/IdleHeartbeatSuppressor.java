@@ -6,7 +6,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Skips redundant heartbeats while a node is idle. As long as the open netmap stream proves liveness, the node sends
+ * Skips redundant heartbeats while a node is idle. As long as the open watch stream proves liveness, the node sends
  * one only when its status changes, and every {@link Timing#IDLE_HEARTBEAT_INTERVAL}. Not thread-safe.
  */
 public final class IdleHeartbeatSuppressor {
@@ -96,7 +96,7 @@ public final class IdleHeartbeatSuppressor {
     }
 
     /**
-     * Starts skipping heartbeats. This lasts until the netmap stream closes or this node's status changes.
+     * Starts skipping heartbeats. This lasts until the watch stream closes or this node's status changes.
      *
      * @param quiet whether this node has no active tunnel
      */

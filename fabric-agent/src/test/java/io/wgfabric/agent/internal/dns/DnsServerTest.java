@@ -72,7 +72,8 @@ final class DnsServerTest {
                     record("info.apps", "\"a\\\\1\\\"\" \"\""),
                     record("*.n4", "n4"),
                     record("_db._tcp", "1 2 3 n3"),
-                    record("_db._tcp", "1 2 4 n4")));
+                    record("_db._tcp", "1 2 4 n4")),
+            List.of());
 
     /** The host has its own use for the short name n2 and for the full name of node 6. */
     private static final DnsServer.HostNames HOST_NAMES = new DnsServer.HostNames() {
@@ -266,7 +267,7 @@ final class DnsServerTest {
         List<DnsRecord> records = IntStream.range(0, 200)
                 .mapToObj(n -> record("many", "192.0.2." + n))
                 .toList();
-        start(new DnsSettings("fabric.internal", records), 1);
+        start(new DnsSettings("fabric.internal", records, List.of()), 1);
         assertEquals(201, resolve(1, "many.fabric.internal A").split(" ", -1).length);
     }
 

@@ -130,7 +130,8 @@ class HostNamePublisherTest {
                         new DnsRecord(new NodeName("www"), "web-1"),
                         new DnsRecord(new DnsName("example.org"), "10.9.0.78"),
                         new DnsRecord(new DnsName("*.apps"), "web-1"),
-                        new DnsRecord(new DnsName("info"), "\"text\"")));
+                        new DnsRecord(new DnsName("info"), "\"text\"")),
+                List.of());
         assertEquals("""
                 10.9.0.1 web-1.corp.example web-1
                 fd09::1 web-1.corp.example web-1
@@ -156,7 +157,7 @@ class HostNamePublisherTest {
     @Test
     void publishesNoUncheckedNameInDomainOfManagerAddress() throws IOException {
         host = host("laptop", List.of("m1.corp.example:7443"), addresses("10.9.0.1"));
-        assertEquals(ORIGINAL, publish(netmap(new DnsSettings("corp.example", List.of()), 1)));
+        assertEquals(ORIGINAL, publish(netmap(new DnsSettings("corp.example", List.of(), List.of()), 1)));
         assertTrue(hosts.isTaken("web-1.corp.example"));
         hosts.close();
     }

@@ -9,34 +9,26 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The DNS settings of a cluster: its domain, custom records and upstream servers. Immutable.
  *
  * @param domain the suffix of every name: lower case, at most 128 characters, without a leading or trailing dot
  * @param records the custom records, in the order in which they were added
- * @param upstreams the private domains whose queries are forwarded to their own DNS servers; may be null, in which case
- *     {@link #upstreams()} is empty
+ * @param upstreams the private domains whose queries are forwarded to their own DNS servers
  */
-public record DnsSettings(
-        String domain, List<DnsRecord> records, @Nullable List<DnsUpstream> upstreams) {
+public record DnsSettings(String domain, List<DnsRecord> records, List<DnsUpstream> upstreams) {
 
     private static final Pattern DOMAIN_PATTERN =
             Pattern.compile("(?=.{1,128}$)[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)*");
 
     /** The default settings, with the domain {@code fabric.internal}, whose TLD is reserved for private use. */
-    public static final DnsSettings DEFAULT = new DnsSettings("fabric.internal", List.of());
+    public static final DnsSettings DEFAULT = new DnsSettings("fabric.internal", List.of(), List.of());
 
     public DnsSettings {
         requireDomain(domain);
         records = List.copyOf(records);
-        // Normalize an empty list, so that equal settings have the same encoding.
-        upstreams = upstreams == null || upstreams.isEmpty() ? null : List.copyOf(upstreams);
-    }
-
-    public DnsSettings(String domain, List<DnsRecord> records) {
-        this(domain, records, null);
+        upstreams = List.copyOf(upstreams);
     }
 
     /** Throws {@link IllegalArgumentException} unless the text is a lowercase domain name. */
@@ -59,15 +51,10 @@ public record DnsSettings(
                 : Optional.empty();
     }
 
-    @Override
-    public List<DnsUpstream> upstreams() {
-        return upstreams == null ? List.of() : upstreams;
-    }
-
     /** Returns a copy with the given DNS servers for a private domain. An empty server list removes the domain. */
     public DnsSettings withUpstream(DnsUpstream upstream) {
         Stream<DnsUpstream> others =
-                upstreams().stream().filter(entry -> !entry.domain().equals(upstream.domain()));
+                upstreams.stream().filter(entry -> !entry.domain().equals(upstream.domain()));
         List<DnsUpstream> updated = Stream.concat(others, Stream.of(upstream))
                 .filter(entry -> !entry.servers().isEmpty())
                 .toList();

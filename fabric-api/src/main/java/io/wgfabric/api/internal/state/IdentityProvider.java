@@ -129,17 +129,6 @@ public record IdentityProvider(
         }
     }
 
-    /** Creates the settings of a public client whose provider the Java trust store trusts. */
-    public IdentityProvider(
-            String issuer,
-            String client,
-            List<String> scopes,
-            String groupsClaim,
-            Map<String, OperatorRole> roles,
-            Duration recheck) {
-        this(issuer, client, scopes, groupsClaim, roles, recheck, null, null, null);
-    }
-
     /** Returns whether other settings name the same client at the same provider, authenticated by the same CA. */
     public boolean isSameClient(@Nullable IdentityProvider other) {
         return other != null

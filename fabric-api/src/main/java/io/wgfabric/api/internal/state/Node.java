@@ -35,18 +35,6 @@ public record Node(
         Connectivity connectivity,
         NameOrigin nameOrigin) {
 
-    /** Creates a node whose name an operator chose. */
-    public Node(
-            NodeId id,
-            NodeName name,
-            SortedSet<String> tags,
-            Enrollment enrollment,
-            Status status,
-            KeyState keyState,
-            Connectivity connectivity) {
-        this(id, name, tags, enrollment, status, keyState, connectivity, NameOrigin.OPERATOR);
-    }
-
     /** Identifies who chose a node's name. */
     public enum NameOrigin {
         /** The node chose the name when it joined, or the name was derived from an imported file. */
@@ -72,18 +60,7 @@ public record Node(
             Instant joined,
             boolean ephemeral,
             @Nullable Duration grace,
-            @Nullable Duration ttl) {
-        /** Creates a node's enrollment record with no expiry time. */
-        public Enrollment(
-                NodeRole role,
-                List<Address> addresses,
-                @Nullable TokenId token,
-                Instant joined,
-                boolean ephemeral,
-                @Nullable Duration grace) {
-            this(role, addresses, token, joined, ephemeral, grace, null);
-        }
-    }
+            @Nullable Duration ttl) {}
 
     /**
      * The lifecycle state of a node and the details of its last transition.
@@ -119,20 +96,13 @@ public record Node(
      * The endpoints at which a node is reachable and the traffic that it forwards.
      *
      * @param services the manager's service addresses; null for other nodes
-     * @param routing the forwarding configuration; null for {@link NodeRoutingConfig#NONE}
      * @param ipv6Disabled whether the node's agent has reported that IPv6 is disabled on its host
      */
     public record Connectivity(
             NodeEndpoints endpoints,
             @Nullable ManagerEndpoints services,
-            @Nullable NodeRoutingConfig routing,
-            boolean ipv6Disabled) {
-        /** Creates the connectivity of a node that can use all of its overlay addresses. */
-        public Connectivity(
-                NodeEndpoints endpoints, @Nullable ManagerEndpoints services, @Nullable NodeRoutingConfig routing) {
-            this(endpoints, services, routing, false);
-        }
-    }
+            NodeRoutingConfig routing,
+            boolean ipv6Disabled) {}
 
     public boolean isActive() {
         return status.state == NodeState.ACTIVE;
@@ -174,9 +144,8 @@ public record Node(
         return enrollment.grace == null ? ClusterLimits.DEFAULT_EPHEMERAL_GRACE : enrollment.grace;
     }
 
-    /** Returns this node's forwarding configuration, or {@link NodeRoutingConfig#NONE} if it has none. */
     public NodeRoutingConfig routing() {
-        return connectivity.routing == null ? NodeRoutingConfig.NONE : connectivity.routing;
+        return connectivity.routing;
     }
 
     /**

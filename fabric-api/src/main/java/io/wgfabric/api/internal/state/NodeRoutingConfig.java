@@ -3,7 +3,6 @@ package io.wgfabric.api.internal.state;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.net.Prefix;
-import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -15,48 +14,36 @@ import org.jspecify.annotations.Nullable;
  * @param advertised the subnet routes that the node advertises, at most {@link ClusterLimits#MAX_ROUTES}; advertising a
  *     cluster pool signals that it is willing to be a hub
  * @param approved the advertised routes that an operator has approved
- * @param standby the approved routes for which another router of the same site is currently active; null for none
+ * @param standby the approved routes for which another router of the same site is currently active
  * @param gateway for a device, its current gateway; for a gateway, its own ID; otherwise null
- * @param bypassed true while spokes avoid this hub because its agent is unresponsive; otherwise null
+ * @param bypassed whether spokes avoid this hub because its agent is unresponsive
  * @param tunnel the options of an imported device; null for the defaults
  */
 public record NodeRoutingConfig(
         @Nullable Boolean hub,
         List<Prefix> advertised,
         List<Prefix> approved,
-        @Nullable List<Prefix> standby,
+        List<Prefix> standby,
         @Nullable NodeId gateway,
-        @Nullable Boolean bypassed,
+        boolean bypassed,
         @Nullable DeviceTunnelOptions tunnel) {
     /** The default routing configuration. It has no routes and no explicit hub setting. */
-    public static final NodeRoutingConfig NONE = new NodeRoutingConfig(null, List.of(), List.of());
+    public static final NodeRoutingConfig NONE =
+            new NodeRoutingConfig(null, List.of(), List.of(), List.of(), null, false, null);
 
     public NodeRoutingConfig {
         advertised = List.copyOf(advertised);
         approved = List.copyOf(approved);
-        // Normalize "none" to null so that a node without standby routes keeps its original serialized form.
-        standby = standby == null || Collections.disjoint(standby, approved)
-                ? null
-                : approved.stream().filter(standby::contains).toList();
+        standby = approved.stream().filter(standby::contains).toList();
         if (advertised.size() > ClusterLimits.MAX_ROUTES || approved.size() > ClusterLimits.MAX_ROUTES) {
             throw new IllegalArgumentException(
                     "a node can have at most " + ClusterLimits.MAX_ROUTES + " subnet routes");
         }
     }
 
-    /** Creates routing settings in which all approved routes are active. The other components are null. */
-    public NodeRoutingConfig(@Nullable Boolean hub, List<Prefix> advertised, List<Prefix> approved) {
-        this(hub, advertised, approved, null, null, null, null);
-    }
-
     /** Returns the approved routes for which this node is the active router. */
     public List<Prefix> activeRoutes() {
-        List<Prefix> standbyRoutes = standby;
-        return standbyRoutes == null
-                ? approved
-                : approved.stream()
-                        .filter(route -> !standbyRoutes.contains(route))
-                        .toList();
+        return approved.stream().filter(route -> !standby.contains(route)).toList();
     }
 
     /** Returns a copy that makes this node the active or standby router for a subnet. */
@@ -76,13 +63,8 @@ public record NodeRoutingConfig(
         return new NodeRoutingConfig(hub, advertised, approved, standby, gateway, bypassed, options);
     }
 
-    public boolean isBypassed() {
-        return Boolean.TRUE.equals(bypassed);
-    }
-
     public NodeRoutingConfig withBypassed(boolean newBypassed) {
-        return new NodeRoutingConfig(
-                hub, advertised, approved, standby, gateway, newBypassed ? Boolean.TRUE : null, tunnel);
+        return new NodeRoutingConfig(hub, advertised, approved, standby, gateway, newBypassed, tunnel);
     }
 
     public NodeRoutingConfig withHub(boolean newHub) {

@@ -11,7 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.node.ManagerEndpoints;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.cli.CapturedCliResult;
 import io.wgfabric.core.internal.manager.SealingKeyRotation;
 import io.wgfabric.manager.internal.storage.PassphraseProvider;
@@ -54,14 +54,9 @@ class SealingKeyTest extends ClusterTestBase {
         cluster.operatorClient("m1").call("POST", "/v1/sealing-key/rotate", null, Void.class);
     }
 
-    private static void awaitManagerKeys(ManagerServer server, int managers) {
-        await().until(() -> view(server).nodes().stream()
-                        .filter(node -> {
-                            ManagerEndpoints services = node.services();
-                            return services != null && services.encryptionKey() != null;
-                        })
-                        .count()
-                == managers);
+    private static void awaitManagers(ManagerServer server, int managers) {
+        await().until(() ->
+                view(server).nodes().stream().filter(Node::isManager).count() == managers);
     }
 
     /** Returns whether the key in a manager's key file decrypts all current cluster secrets. */
@@ -72,7 +67,7 @@ class SealingKeyTest extends ClusterTestBase {
     @Test
     void retriedRotationIsIdempotent() throws Exception {
         ManagerServer first = cluster.init("m1");
-        awaitManagerKeys(first, 1);
+        awaitManagers(first, 1);
         ControlPlaneClient client = cluster.operatorClient("m1");
         String path = "/v1/sealing-key/rotate";
         String response = client.call("POST", path, null, String.class, "once");
@@ -95,7 +90,7 @@ class SealingKeyTest extends ClusterTestBase {
         cluster.join("m2", token);
         ManagerServer offline = cluster.join("m3", token);
         ManagerServer removed = cluster.join("m4", token);
-        awaitManagerKeys(first, 4);
+        awaitManagers(first, 4);
         cluster.operatorClient("m1").call("DELETE", "/v1/nodes/m4", null, Void.class);
         assertTrue(removed.awaitStop());
         byte[] before = cluster.sealingKey("m1");
@@ -119,7 +114,7 @@ class SealingKeyTest extends ClusterTestBase {
         await().until(() -> hasCurrentKey("m3", restarted));
         ManagerServer lateJoiner = cluster.joinManager("m5", first);
         assertTrue(hasCurrentKey("m5", lateJoiner));
-        awaitManagerKeys(first, 4);
+        awaitManagers(first, 4);
         rotate();
         await().until(() ->
                 hasCurrentKey("m5", lateJoiner) && hasCurrentKey("m3", restarted) && hasCurrentKey("m1", first));
@@ -234,7 +229,7 @@ class SealingKeyTest extends ClusterTestBase {
         ManagerServer first = cluster.init("m1", withPassphrase("correct horse"));
         ManagerServer second =
                 cluster.join("m2", TestCluster.issueToken(first, NodeRole.MGMT, 1), withPassphrase("battery staple"));
-        awaitManagerKeys(first, 2);
+        awaitManagers(first, 2);
         rotate();
         byte[] sealingKey = new byte[0];
         for (String name : List.of("m1", "m2")) {

@@ -30,7 +30,8 @@ public final class Backup {
     public static final int MAX_BYTES = 512 << 20;
 
     private static final byte[] MAGIC = "WGFBACKUP".getBytes(StandardCharsets.US_ASCII);
-    private static final byte VERSION = 2;
+    private static final byte FIRST_RELEASED_VERSION = 3;
+    private static final byte VERSION = FIRST_RELEASED_VERSION;
     private static final int MAX_HEADER_BYTES = 4096;
     private static final String PURPOSE = "backup";
 
@@ -104,7 +105,11 @@ public final class Backup {
             throw new BackupException("not a WireGuard Fabric backup file");
         }
         ByteBuffer in = ByteBuffer.wrap(file).position(MAGIC.length);
-        int version = in.get();
+        int version = Byte.toUnsignedInt(in.get());
+        if (version < FIRST_RELEASED_VERSION) {
+            throw new BackupException(
+                    "the backup was written by an unreleased build, whose data cannot be converted; create a new cluster");
+        }
         if (version != VERSION) {
             throw new BackupException(
                     "unsupported backup format version " + version + "; this program reads version " + VERSION);

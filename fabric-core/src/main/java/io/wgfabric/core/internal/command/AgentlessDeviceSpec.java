@@ -52,18 +52,4 @@ public record AgentlessDeviceSpec(
         tags = Collections.unmodifiableSortedSet(new TreeSet<>(tags));
         routes = List.copyOf(routes);
     }
-
-    /** Creates the parameters of a device with the default tunnel options. */
-    public AgentlessDeviceSpec(
-            NodeId id,
-            NodeName name,
-            PublicKey key,
-            List<Address> addresses,
-            SortedSet<String> tags,
-            List<Prefix> routes,
-            boolean sameSite,
-            @Nullable Duration ttl,
-            @Nullable Bytes presharedKey) {
-        this(id, name, key, addresses, tags, routes, sameSite, ttl, presharedKey, null);
-    }
 }

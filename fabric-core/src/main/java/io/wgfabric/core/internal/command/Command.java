@@ -1,5 +1,6 @@
 package io.wgfabric.core.internal.command;
 
+import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.TokenId;
@@ -52,12 +53,17 @@ public sealed interface Command {
     /**
      * Permanently removes a node, at its own or an operator's request. Rejected for the last active manager.
      *
-     * @param reason at most {@code ClusterLimits.MAX_REASON_LENGTH} characters
+     * @param reason a message with at most one argument of up to {@code ClusterLimits.MAX_REASON_LENGTH} characters
      */
-    record RemoveNode(NodeId node, String reason) implements Command {
+    record RemoveNode(NodeId node, Message reason) implements Command {
         public RemoveNode {
             Objects.requireNonNull(node);
             Objects.requireNonNull(reason);
+        }
+
+        /** Creates a command with a reason that the caller wrote. The cluster's own reasons have message codes. */
+        public RemoveNode(NodeId node, String reason) {
+            this(node, Message.text(reason));
         }
     }
 
@@ -112,7 +118,7 @@ public sealed interface Command {
     }
 
     /**
-     * Removes an address pool in which no address is leased, reserved or held for a token. Cool-downs in it end. If the
+     * Removes an address pool in which no address is leased, reserved or held for a token. Cooldowns in it end. If the
      * cluster has no devices, the gateways give up their shared address in the pool, and are reset if it was their
      * last.
      */
@@ -206,20 +212,18 @@ public sealed interface Command {
      * Sets which of a node's advertised subnet routes are approved. Other nodes send traffic for those subnets through
      * it. Routes that are not listed lose their approval.
      *
-     * @param sameSite true if routes that overlap those of other nodes lead to the same site, otherwise null. This node
+     * @param sameSite whether routes that overlap those of other nodes lead to the same site. This node
      *     then becomes a standby for any route that another node actively serves
      */
-    record ApproveRoutes(
-            NodeId node, List<Prefix> routes, @Nullable Boolean sameSite) implements Command {
+    record ApproveRoutes(NodeId node, List<Prefix> routes, boolean sameSite) implements Command {
         public ApproveRoutes {
             Objects.requireNonNull(node);
             routes = List.copyOf(routes);
-            sameSite = Boolean.TRUE.equals(sameSite) ? sameSite : null;
         }
 
         /** Creates a command that approves a node's subnet routes. They must not overlap another node's routes. */
         public ApproveRoutes(NodeId node, List<Prefix> routes) {
-            this(node, routes, null);
+            this(node, routes, false);
         }
     }
 
@@ -274,18 +278,13 @@ public sealed interface Command {
     /**
      * Replaces the access policy. A null policy allows all traffic between nodes.
      *
-     * @param mergeTenants true to confirm a change that connects tenants or removes the rules of a tenant, otherwise
-     *     null
+     * @param mergeTenants whether to accept a change that connects tenants or removes the rules of a tenant
      */
-    record SetPolicy(
-            @Nullable AccessPolicy policy, @Nullable Boolean mergeTenants) implements Command {
-        public SetPolicy {
-            mergeTenants = Boolean.TRUE.equals(mergeTenants) ? mergeTenants : null;
-        }
+    record SetPolicy(@Nullable AccessPolicy policy, boolean mergeTenants) implements Command {
 
         /** Creates a command that is rejected if it would merge tenants. */
         public SetPolicy(@Nullable AccessPolicy policy) {
-            this(policy, null);
+            this(policy, false);
         }
     }
 

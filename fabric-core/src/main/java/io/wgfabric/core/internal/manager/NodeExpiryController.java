@@ -1,6 +1,7 @@
 package io.wgfabric.core.internal.manager;
 
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.core.internal.command.Command.RemoveNode;
@@ -67,7 +68,7 @@ final class NodeExpiryController {
         Instant expires = node.expires();
         if (expires != null && isDue(view, node, expires)) {
             String request = "expired:" + node.id() + ":" + view.revision();
-            pending.put(node.id(), submitter.submit(request, new RemoveNode(node.id(), "expired")));
+            pending.put(node.id(), submitter.submit(request, new RemoveNode(node.id(), MessageCode.EXPIRED.with())));
         }
     }
 
@@ -92,7 +93,7 @@ final class NodeExpiryController {
         if (Duration.between(silentSince, now).compareTo(grace) >= 0 && presence.isOffline(node.id())) {
             var unused = submitter.submit(
                     "ephemeral:" + node.id(),
-                    new RemoveNode(node.id(), "ephemeral node offline for " + grace.toSeconds() + " s"));
+                    new RemoveNode(node.id(), MessageCode.EPHEMERAL_NODE_OFFLINE.with(grace.toSeconds())));
         }
     }
 }

@@ -18,7 +18,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -102,8 +101,7 @@ public final class RouteFailoverPlanner {
     List<Command> plan() {
         List<Command> commands = new ArrayList<>();
         view.routers().stream()
-                .flatMap(router -> Stream.ofNullable(router.routing().standby()))
-                .flatMap(List::stream)
+                .flatMap(router -> router.routing().standby().stream())
                 .distinct()
                 .forEach(subnet -> betterRouter(subnet)
                         .ifPresent(router -> commands.add(new InternalCommand.ActivateRouter(router.id(), subnet))));
@@ -140,7 +138,7 @@ public final class RouteFailoverPlanner {
         boolean hasHealthyHub = bypassEnabled && view.routers().stream().anyMatch(this::isStableHub);
         List<Command> commands = new ArrayList<>();
         for (Node hub : view.routers()) {
-            if (hub.routing().isBypassed()) {
+            if (hub.routing().bypassed()) {
                 if (!bypassEnabled
                         || hub.isGateway()
                         || (presence.last(hub.id()).isPresent() && !isSilent(hub))) {
@@ -164,7 +162,7 @@ public final class RouteFailoverPlanner {
     private boolean isStableHub(Node hub) {
         return hub.isActive()
                 && hub.isHub()
-                && !hub.routing().isBypassed()
+                && !hub.routing().bypassed()
                 && !isSilent(hub)
                 && presence.last(hub.id())
                         .filter(last -> !last.heartbeat().backend().equals(Heartbeat.NO_TUNNEL))

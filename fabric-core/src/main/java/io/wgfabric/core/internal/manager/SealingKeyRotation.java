@@ -7,6 +7,7 @@ import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.SealingKeyState;
+import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.command.Event;
@@ -73,11 +74,12 @@ public final class SealingKeyRotation {
             });
             TreeMap<NodeId, Bytes> wrapped = new TreeMap<>();
             for (Node node : view.nodes()) {
-                Bytes key = node.services() == null ? null : node.services().encryptionKey();
-                // If a manager has not published a key, the state machine rejects the command and names that manager.
-                if (key != null && node.isActive()) {
+                ManagerEndpoints services = node.services();
+                if (services != null && node.isActive()) {
                     wrapped.put(
-                            node.id(), ManagerEncryptionKey.wrap(key, purpose(cluster, node.id(), generation), newKey));
+                            node.id(),
+                            ManagerEncryptionKey.wrap(
+                                    services.encryptionKey(), purpose(cluster, node.id(), generation), newKey));
                 }
             }
             return new RotateSealingKey(generation, secrets, wrapped);

@@ -53,11 +53,6 @@ public final class AgentlessDeviceMessages {
         public SetGatewaysRequest {
             nodes = nodes == null ? null : List.copyOf(nodes);
         }
-
-        public SetGatewaysRequest(
-                @Nullable List<String> nodes, @Nullable String host, @Nullable Integer port, @Nullable Boolean newKey) {
-            this(nodes, host, port, newKey, null);
-        }
     }
 
     /**

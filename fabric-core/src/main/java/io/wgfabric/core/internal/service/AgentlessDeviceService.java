@@ -120,7 +120,7 @@ public final class AgentlessDeviceService {
                 return CompletableFuture.completedStage(view);
             }
             InternalCommand.SetGateways initial =
-                    setGatewaysCommand(view, new SetGatewaysRequest(null, null, null, null));
+                    setGatewaysCommand(view, new SetGatewaysRequest(null, null, null, null, null));
             requireExitNodes(
                     exit,
                     initial.nodes().stream()
@@ -160,7 +160,8 @@ public final class AgentlessDeviceService {
                 Objects.requireNonNullElse(spec.routes(), List.of()),
                 Boolean.TRUE.equals(spec.sameSite()),
                 spec.ttlSeconds() == null ? null : Duration.ofSeconds(spec.ttlSeconds()),
-                seal(view, AgentlessDeviceHandler.pskSecretName(id), presharedKey));
+                seal(view, AgentlessDeviceHandler.pskSecretName(id), presharedKey),
+                null);
         int generation = view.sealingKeyState().generation();
         Command command = new InternalCommand.AddDevice(token, device, generation);
         // Keep the client's request ID out of the audit log: a retry with it returns the PSK.
@@ -374,9 +375,7 @@ public final class AgentlessDeviceService {
                 nodes.stream().map(Node::id).toList(),
                 view.sealingKeyState().generation(),
                 retainedKey == null ? seal(view, AgentlessDeviceHandler.GATEWAY_KEY_NAME, generatedKey) : null,
-                List.of(),
-                List.of(),
-                Boolean.TRUE.equals(spec.force()) ? Boolean.TRUE : null);
+                Boolean.TRUE.equals(spec.force()));
     }
 
     private List<Node> selectGateways(FabricStateView view, SetGatewaysRequest spec) {

@@ -1,10 +1,12 @@
 package io.wgfabric.core.internal.service;
 
 import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Token;
@@ -112,7 +114,8 @@ final class DefaultMembership implements Membership {
     public CompletionStage<Void> remove(Actor actor, RequestId request, NodeId node, String reason, boolean keepToken) {
         Objects.requireNonNull(actor, "actor");
         Objects.requireNonNull(request, "request");
-        Command remove = new Command.RemoveNode(node, reason);
+        MessageCode defaultReason = actor.id().equals(node.text()) ? MessageCode.LEFT : MessageCode.REMOVED;
+        Command remove = new Command.RemoveNode(node, reason.isBlank() ? defaultReason.with() : Message.text(reason));
         return requests.execute(() -> {
             requireQuorumWithout(node);
             // A removal that will be rejected must leave the token as it is.

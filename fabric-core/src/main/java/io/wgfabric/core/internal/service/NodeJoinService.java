@@ -9,6 +9,7 @@ import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Token;
@@ -173,7 +174,7 @@ public final class NodeJoinService {
         }
         if (isOffline.test(predecessor.id())) {
             RequestId request = new RequestId("succeeded:" + predecessor.id());
-            RemoveNode remove = new RemoveNode(predecessor.id(), "ephemeral node replaced by a new node");
+            RemoveNode remove = new RemoveNode(predecessor.id(), MessageCode.EPHEMERAL_NODE_REPLACED.with());
             return fabric.dryRun(actor, requestId, command)
                     .thenCompose(dryRun -> dryRun instanceof CommandOutcome.Rejected rejected
                                     && rejected.rejection().reason() == Reason.NAME_TAKEN

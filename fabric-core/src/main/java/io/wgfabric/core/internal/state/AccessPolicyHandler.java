@@ -32,7 +32,7 @@ final class AccessPolicyHandler {
             }
         }
         CommandHandlerResult result = store(tx, policy);
-        return result.isRejected() || command.mergeTenants() == null
+        return result.isRejected() || !command.mergeTenants()
                 ? result
                 : accepted(SUBJECT, MessageCode.POLICY_MERGE_CONFIRMED, result.message());
     }

@@ -55,12 +55,6 @@ public final class AgentlessDeviceHandler {
         if (error != null) {
             return rejected(SUBJECT, Reason.INVALID, error);
         }
-        for (Prefix pool : command.pools()) {
-            CommandHandlerResult result = AddressAllocationHandler.addPool(tx, new Command.AddPool(pool));
-            if (result.isRejected()) {
-                return result;
-            }
-        }
         CommandHandlerResult rejection =
                 storeSecret(tx, GATEWAY_KEY_NAME, command.secret(), command.sealingGeneration());
         rejection = rejection == null ? applyGatewaySettings(tx, command.settings()) : rejection;
@@ -68,18 +62,8 @@ public final class AgentlessDeviceHandler {
             return rejection;
         }
         assignGateways(tx, command.nodes());
-        for (AgentlessDeviceSpec device : command.devices()) {
-            CommandHandlerResult result =
-                    admit(tx, new InternalCommand.AddDevice(null, device, command.sealingGeneration()), true);
-            if (result.isRejected()) {
-                return result;
-            }
-        }
-        GatewaySettings shared = command.settings();
-        Object imported = command.devices().isEmpty()
-                ? ""
-                : MessageCode.SUFFIX_DEVICES_IMPORTED.with(command.devices().size());
-        return accepted(SUBJECT, MessageCode.GATEWAYS_SET, command.nodes(), shared.endpoint(), shared.key(), imported);
+        GatewaySettings settings = command.settings();
+        return accepted(SUBJECT, MessageCode.GATEWAYS_SET, command.nodes(), settings.endpoint(), settings.key());
     }
 
     private static void assignGateways(StateTransaction tx, List<NodeId> gateways) {
@@ -128,9 +112,6 @@ public final class AgentlessDeviceHandler {
             if (command.secret() == null || (current != null && tx.actor.kind() == Actor.Kind.SYSTEM)) {
                 return MessageCode.GATEWAYS_CHANGED_CONCURRENTLY.with();
             }
-            if (!command.devices().isEmpty() && countDevices(tx) > 0) {
-                return MessageCode.GATEWAY_KEY_IN_USE.with();
-            }
         }
         int port = command.settings().port();
         for (NodeId id : command.nodes()) {
@@ -148,7 +129,7 @@ public final class AgentlessDeviceHandler {
     /** Returns why an accepted command must be undone to keep the existing devices working, or null. */
     static @Nullable Message checkGatewayChange(FabricState before, StateTransaction tx, Command command) {
         // Quarantine, token revocation and expiry always succeed.
-        boolean checked = (command instanceof InternalCommand.SetGateways set && !Boolean.TRUE.equals(set.force()))
+        boolean checked = (command instanceof InternalCommand.SetGateways set && !set.force())
                 || command instanceof InternalCommand.ImportServer
                 || command instanceof InternalCommand.AdvertiseRoutes
                 || command instanceof Command.SetHub
@@ -261,7 +242,8 @@ public final class AgentlessDeviceHandler {
                         NodeRole.DEVICE, List.copyOf(addresses), command.token(), tx.time, false, null, device.ttl()),
                 JoinHandler.initialStatus(tx, token, name),
                 new Node.KeyState(keys, null, null),
-                new Node.Connectivity(NodeEndpoints.NONE, null, NodeRoutingConfig.NONE.withGateway(initialGateway(tx))),
+                new Node.Connectivity(
+                        NodeEndpoints.NONE, null, NodeRoutingConfig.NONE.withGateway(initialGateway(tx)), false),
                 origin));
         Message detail = MessageCode.DEVICE_ADDED.with(
                 name, addresses, token == null ? "" : MessageCode.SUFFIX_TOKEN.with(token.id()));

@@ -63,6 +63,7 @@ import io.wgfabric.core.internal.state.InternalCommand.SetPresharedKeys;
 import io.wgfabric.core.internal.state.InternalCommand.UpdateNode;
 import io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement;
 import io.wgfabric.core.internal.state.model.CommandEnvelope;
+import io.wgfabric.protocol.internal.SigningKeyNames;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -116,7 +117,7 @@ public final class CommandRegistry {
             define(
                     "raise-feature-level/1",
                     RaiseFeatureLevel.class,
-                    c -> system("level " + c.featureLevel()),
+                    c -> system("feature-level-" + c.featureLevel()),
                     FeatureLevelUpgradeHandler::raise),
             define(
                     "recover-cluster/1",
@@ -127,7 +128,7 @@ public final class CommandRegistry {
             define(
                     "rotate-sealing-key/1",
                     RotateSealingKey.class,
-                    c -> admins("generation " + c.generation()),
+                    c -> admins("sealing-key-" + c.generation()),
                     SealingKeyHandler::rotate),
             define("add-pool/1", AddPool.class, c -> admins(c.pool()), AddressAllocationHandler::addPool),
             // A manager can add a pool by importing a server, so it can also undo that.
@@ -161,17 +162,17 @@ public final class CommandRegistry {
             define(
                     "rotate-signing-key/1",
                     RotateSigningKey.class,
-                    c -> admins(SigningKeyHandler.subject(c.key(), c.generation())),
+                    c -> admins(SigningKeyNames.keyName(c.key(), c.generation())),
                     SigningKeyHandler::rotate),
             define(
                     "activate-signing-key/1",
                     ActivateSigningKey.class,
-                    c -> system(SigningKeyHandler.subject(c.key(), c.generation())),
+                    c -> system(SigningKeyNames.keyName(c.key(), c.generation())),
                     SigningKeyHandler::activate),
             define(
                     "retire-signing-key/1",
                     RetireSigningKey.class,
-                    c -> admins(SigningKeyHandler.subject(c.key(), c.generation())),
+                    c -> admins(SigningKeyNames.keyName(c.key(), c.generation())),
                     SigningKeyHandler::retire),
             define(
                     "set-mesh-settings/1",
@@ -181,7 +182,7 @@ public final class CommandRegistry {
             define(
                     "set-preshared-keys/1",
                     SetPresharedKeys.class,
-                    c -> admins("pre-shared keys"),
+                    c -> admins("preshared-keys"),
                     PresharedKeyHandler::set),
             define("set-hub/1", SetHub.class, c -> operators(c.node()), SubnetRoutingHandler::setHub),
             define("set-ipv6/1", InternalCommand.SetIpv6.class, c -> self(c.node()), NodeCommandHandler::setIpv6),
@@ -229,12 +230,12 @@ public final class CommandRegistry {
             define(
                     "set-identity-provider/1",
                     SetIdentityProvider.class,
-                    c -> admins("sign-in"),
+                    c -> admins("identity-provider"),
                     OperatorCredentialHandler::setProvider),
             define(
                     "set-identity-provider-with-secret/1",
                     SetIdentityProviderWithSecret.class,
-                    c -> admins("sign-in"),
+                    c -> admins("identity-provider"),
                     OperatorCredentialHandler::setProviderWithSecret));
 
     private static final Map<Class<?>, CommandDefinition<?>> BY_TYPE =

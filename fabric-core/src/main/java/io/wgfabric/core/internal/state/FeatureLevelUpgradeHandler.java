@@ -52,19 +52,20 @@ final class FeatureLevelUpgradeHandler {
     static CommandHandlerResult raise(StateTransaction tx, InternalCommand.RaiseFeatureLevel command) {
         Cluster cluster = tx.cluster;
         if (cluster == null || command.featureLevel() <= cluster.featureLevel()) {
-            return rejected("level " + command.featureLevel(), Reason.INVALID, MessageCode.LEVEL_ALREADY_REACHED);
+            return rejected(
+                    "feature-level-" + command.featureLevel(), Reason.INVALID, MessageCode.LEVEL_ALREADY_REACHED);
         }
         List<String> outdatedManagers = managersBelow(tx, command.featureLevel());
         if (!outdatedManagers.isEmpty()) {
             return rejected(
-                    "level " + command.featureLevel(),
+                    "feature-level-" + command.featureLevel(),
                     Reason.LEVEL_TOO_LOW,
                     MessageCode.LEVEL_BLOCKED_BY_MANAGERS,
                     String.join(", ", outdatedManagers));
         }
         tx.cluster = cluster.withFeatureLevel(command.featureLevel());
         tx.events.add(new Event.FeatureLevelRaised(command.featureLevel()));
-        return accepted("level " + command.featureLevel(), MessageCode.LEVEL_RAISED, cluster.featureLevel());
+        return accepted("feature-level-" + command.featureLevel(), MessageCode.LEVEL_RAISED, cluster.featureLevel());
     }
 
     private static List<String> managersBelow(StateTransaction tx, int level) {

@@ -95,18 +95,6 @@ public sealed interface InternalCommand extends Command.Internal {
             Objects.requireNonNull(ttl);
             Objects.requireNonNull(tags);
         }
-
-        public CreateToken(
-                TokenId token,
-                NodeRole role,
-                @Nullable Instant notBefore,
-                Duration ttl,
-                int uses,
-                SortedSet<String> tags,
-                @Nullable Address address,
-                boolean ephemeral) {
-            this(token, role, notBefore, ttl, uses, tags, address, ephemeral, false, null, null);
-        }
     }
 
     /**
@@ -186,7 +174,7 @@ public sealed interface InternalCommand extends Command.Internal {
     }
 
     /**
-     * Raises the feature level (cluster protocol version). Every manager must support the new level. This cannot
+     * Raises the feature level. Every manager must support the new level. This cannot
      * be undone.
      */
     record RaiseFeatureLevel(int featureLevel) implements InternalCommand {}
@@ -308,39 +296,23 @@ public sealed interface InternalCommand extends Command.Internal {
     }
 
     /**
-     * Sets the gateways, which are the nodes that agentless WireGuard clients connect to. The pools and devices are
-     * empty, except in imports that predate {@link ImportServer}.
+     * Sets the gateways, which are the nodes that agentless WireGuard clients connect to.
      *
      * @param settings the gateway settings; without addresses, the current ones are kept or one is allocated
      * @param nodes at most {@link ClusterLimits#MAX_GATEWAYS} hubs; empty to stop serving devices
-     * @param sealingGeneration the generation of the sealing key that encrypts all secrets in this command
+     * @param sealingGeneration the generation of the sealing key that encrypts {@code secret}
      * @param secret the sealed private key; null to keep the current one
-     * @param force true to accept a change that may disconnect devices; otherwise null
+     * @param force whether to accept a change that may disconnect devices
      */
     record SetGateways(
             GatewaySettings settings,
             List<NodeId> nodes,
             int sealingGeneration,
             @Nullable Bytes secret,
-            List<Prefix> pools,
-            List<AgentlessDeviceSpec> devices,
-            @Nullable Boolean force)
-            implements InternalCommand {
+            boolean force) implements InternalCommand {
         public SetGateways {
             Objects.requireNonNull(settings);
             nodes = List.copyOf(nodes);
-            pools = List.copyOf(pools);
-            devices = List.copyOf(devices);
-        }
-
-        public SetGateways(
-                GatewaySettings settings,
-                List<NodeId> nodes,
-                int sealingGeneration,
-                @Nullable Bytes secret,
-                List<Prefix> pools,
-                List<AgentlessDeviceSpec> devices) {
-            this(settings, nodes, sealingGeneration, secret, pools, devices, null);
         }
     }
 

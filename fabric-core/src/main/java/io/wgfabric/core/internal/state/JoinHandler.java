@@ -12,6 +12,7 @@ import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Node.NameOrigin;
+import io.wgfabric.api.internal.state.NodeRoutingConfig;
 import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.InterfaceSlot;
@@ -57,10 +58,11 @@ final class JoinHandler {
                         command.token(),
                         tx.time,
                         token != null && token.ephemeral(),
-                        token == null ? null : token.grace()),
+                        token == null ? null : token.grace(),
+                        null),
                 initialStatus(tx, token, name),
                 new Node.KeyState(PresharedKeyHandler.withActiveGeneration(tx, command.keys()), null, null),
-                new Node.Connectivity(command.endpoints(), command.services(), null),
+                new Node.Connectivity(command.endpoints(), command.services(), NodeRoutingConfig.NONE, false),
                 origin));
         return accepted(
                 command.node(),

@@ -26,6 +26,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Handles the commands that change an existing node. They approve, update, remove, renew, rename or tag it. */
@@ -101,13 +102,13 @@ final class NodeCommandHandler {
         if (node == null) {
             return nodeNotFound(command.node());
         }
-        if (command.reason().length() > ClusterLimits.MAX_REASON_LENGTH) {
+        if (!isWithinLimit(command.reason())) {
             return reasonTooLong(node.id());
         }
         if (isLastActiveManager(tx, node)) {
             return lastManagerRejection(node.id(), MessageCode.LAST_MANAGER_REMOVAL);
         }
-        tx.removeNode(node, Message.text(command.reason()));
+        tx.removeNode(node, command.reason());
         SubnetRoutingHandler.failOverRoutes(tx, node);
         PresharedKeyHandler.deleteUnusedSecrets(tx);
         if (node.rotation() != null) {
@@ -244,5 +245,13 @@ final class NodeCommandHandler {
 
     static CommandHandlerResult reasonTooLong(NodeId node) {
         return rejected(node, Reason.INVALID, MessageCode.REASON_TOO_LONG, ClusterLimits.MAX_REASON_LENGTH);
+    }
+
+    /** Measures the stored form of a reason, because its text can differ between the releases that apply one log. */
+    private static boolean isWithinLimit(Message reason) {
+        return reason.arguments().size() <= 1
+                && Stream.concat(Stream.of(reason.code()), reason.arguments().stream())
+                        .allMatch(part ->
+                                part instanceof String text && text.length() <= ClusterLimits.MAX_REASON_LENGTH);
     }
 }

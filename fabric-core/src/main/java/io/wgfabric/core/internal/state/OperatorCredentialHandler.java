@@ -51,17 +51,17 @@ final class OperatorCredentialHandler {
             removeClientSecret(tx);
         } else if (!provider.isSameClient(tx.requireCluster().provider())
                 || SetIdentityProviderWithSecret.findSecret(tx.secrets).isEmpty()) {
-            return rejected("sign-in", Reason.INVALID, MessageCode.CLIENT_SECRET_MISSING);
+            return rejected("identity-provider", Reason.INVALID, MessageCode.CLIENT_SECRET_MISSING);
         }
         return storeProvider(tx, provider);
     }
 
     static CommandHandlerResult setProviderWithSecret(StateTransaction tx, SetIdentityProviderWithSecret command) {
         if (command.sealingGeneration() != tx.sealing.generation()) {
-            return rejected("sign-in", Reason.SEALING_OUTDATED, MessageCode.SEALING_KEY_OUTDATED);
+            return rejected("identity-provider", Reason.SEALING_OUTDATED, MessageCode.SEALING_KEY_OUTDATED);
         }
         if (!SealingKeyHandler.haveValidLengths(List.of(command.secret()))) {
-            return rejected("sign-in", Reason.INVALID, MessageCode.CLIENT_SECRET_LENGTH_INVALID);
+            return rejected("identity-provider", Reason.INVALID, MessageCode.CLIENT_SECRET_LENGTH_INVALID);
         }
         removeClientSecret(tx);
         tx.secrets = tx.secrets.plus(SetIdentityProviderWithSecret.secretName(command.secretId()), command.secret());
@@ -76,8 +76,8 @@ final class OperatorCredentialHandler {
         tx.cluster = tx.requireCluster().withProvider(provider);
         tx.events.add(new Event.IdentityProviderSet());
         return provider == null
-                ? accepted("sign-in", MessageCode.PROVIDER_REMOVED)
-                : accepted("sign-in", MessageCode.PROVIDER_SET, provider.issuer(), provider.roles());
+                ? accepted("identity-provider", MessageCode.PROVIDER_REMOVED)
+                : accepted("identity-provider", MessageCode.PROVIDER_SET, provider.issuer(), provider.roles());
     }
 
     static CommandHandlerResult revoke(StateTransaction tx, RevokeOperator command) {

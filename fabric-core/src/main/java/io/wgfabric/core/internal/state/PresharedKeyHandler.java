@@ -32,7 +32,7 @@ public final class PresharedKeyHandler {
     }
 
     static CommandHandlerResult set(StateTransaction tx, SetPresharedKeys command) {
-        String subject = "pre-shared keys";
+        String subject = "preshared-keys";
         Cluster cluster = tx.requireCluster();
         PresharedKeyState current = cluster.presharedKeys();
         Bytes secret = command.secret();

@@ -26,7 +26,7 @@ final class SealingKeyHandler {
     private SealingKeyHandler() {}
 
     static CommandHandlerResult rotate(StateTransaction tx, RotateSealingKey command) {
-        String subject = "generation " + command.generation();
+        String subject = "sealing-key-" + command.generation();
         int nextGeneration = tx.sealing.generation() + 1;
         if (command.generation() != nextGeneration) {
             return rejected(
@@ -44,12 +44,6 @@ final class SealingKeyHandler {
         for (Node node : tx.nodes().values()) {
             if (node.isManager() && node.isActive()) {
                 managers.put(node.id(), node);
-            }
-        }
-        for (Node manager : managers.values()) {
-            if (manager.services() == null || manager.services().encryptionKey() == null) {
-                return rejected(
-                        subject, Reason.SEALING_OUTDATED, MessageCode.MANAGER_LACKS_ENCRYPTION_KEY, manager.name());
             }
         }
         if (!command.wrapped().keySet().equals(managers.keySet())) {

@@ -39,12 +39,7 @@ final class ServerImportHandler {
             return rejected(SUBJECT, Reason.INVALID, MessageCode.IMPORT_REPLACES_GATEWAY_KEY);
         }
         var gateways = new InternalCommand.SetGateways(
-                command.settings(),
-                command.nodes(),
-                command.sealingGeneration(),
-                command.secret(),
-                List.of(),
-                List.of());
+                command.settings(), command.nodes(), command.sealingGeneration(), command.secret(), false);
         List<Supplier<CommandHandlerResult>> steps = new ArrayList<>();
         command.pools().forEach(pool -> steps.add(() -> AddressAllocationHandler.addImportedPool(tx, pool)));
         for (NodeId gateway : command.nodes()) {
@@ -107,7 +102,8 @@ final class ServerImportHandler {
                 device.routes(),
                 device.sameSite(),
                 device.ttl(),
-                device.presharedKey());
+                device.presharedKey(),
+                null);
         CommandHandlerResult result = AgentlessDeviceHandler.admit(
                 tx, new InternalCommand.AddDevice(null, renamed, command.sealingGeneration()), true);
         if (!result.isRejected()) {

@@ -34,12 +34,8 @@ public final class SigningKeyHandler {
         return "ca-signer-" + generation;
     }
 
-    static String subject(SigningKeyType key, int generation) {
-        return key.text() + " key " + generation;
-    }
-
     static CommandHandlerResult rotate(StateTransaction tx, RotateSigningKey command) {
-        String subject = subject(command.key(), command.generation());
+        String subject = SigningKeyNames.keyName(command.key(), command.generation());
         SigningKeyVersions generations = generationsOf(tx, command.key());
         if (!generations.isStable()) {
             return rejected(
@@ -89,7 +85,7 @@ public final class SigningKeyHandler {
     }
 
     static CommandHandlerResult activate(StateTransaction tx, ActivateSigningKey command) {
-        String subject = subject(command.key(), command.generation());
+        String subject = SigningKeyNames.keyName(command.key(), command.generation());
         SigningKeyVersions generations = generationsOf(tx, command.key());
         if (command.generation() != generations.newest() || generations.active() == generations.newest()) {
             return outdated(subject, generations);
@@ -111,7 +107,7 @@ public final class SigningKeyHandler {
     }
 
     static CommandHandlerResult retire(StateTransaction tx, RetireSigningKey command) {
-        String subject = subject(command.key(), command.generation());
+        String subject = SigningKeyNames.keyName(command.key(), command.generation());
         SigningKeyVersions generations = generationsOf(tx, command.key());
         if (command.generation() != generations.oldest() || generations.oldest() == generations.active()) {
             return outdated(subject, generations);

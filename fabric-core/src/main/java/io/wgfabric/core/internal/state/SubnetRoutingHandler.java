@@ -208,9 +208,8 @@ final class SubnetRoutingHandler {
                 return rejection;
             }
             for (Node other : tx.nodes().values()) {
-                Message overlap = command.sameSite() != null || other.id().equals(node.id())
-                        ? null
-                        : checkOverlap(network, other);
+                Message overlap =
+                        command.sameSite() || other.id().equals(node.id()) ? null : checkOverlap(network, other);
                 if (overlap != null) {
                     return rejected(node.id(), Reason.ADDRESS_TAKEN, overlap);
                 }

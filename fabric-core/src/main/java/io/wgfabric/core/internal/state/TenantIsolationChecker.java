@@ -73,7 +73,7 @@ final class TenantIsolationChecker {
         tenants.forEach(
                 tenant -> List.of("*", "role:peer", "tag:" + tenant).forEach(selector -> addMatch(selector, tenant)));
         for (Node node : nodes) {
-            for (String tenant : addMember("node " + node.id(), node.role(), node.tags(), node.isHub())) {
+            for (String tenant : addMember(node.id().text(), node.role(), node.tags(), node.isHub())) {
                 if (!node.isPending()) {
                     addMatch("node:" + node.name(), tenant);
                 }
@@ -84,7 +84,7 @@ final class TenantIsolationChecker {
         }
         for (Token token : tokens) {
             if (TokenHandler.isUsable(token, now)) {
-                for (String tenant : addMember("token " + token.id(), token.role(), token.tags(), false)) {
+                for (String tenant : addMember(token.id().text(), token.role(), token.tags(), false)) {
                     if (token.name() != null) {
                         addMatch("node:" + token.name(), tenant);
                     }
@@ -135,7 +135,7 @@ final class TenantIsolationChecker {
                     || token.name() != null;
         }
         return command instanceof Command.SetPolicy set
-                ? set.mergeTenants() == null
+                ? !set.mergeTenants()
                 : CHECKED_COMMANDS.contains(command.getClass());
     }
 

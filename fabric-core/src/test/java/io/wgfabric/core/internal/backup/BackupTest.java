@@ -104,9 +104,16 @@ class BackupTest {
     @Test
     void rejectsNewerFormatVersion() {
         byte[] newer = file.clone();
-        newer[9] = 3;
+        newer[9] = 4;
 
-        assertTrue(restoreError(newer).contains("version 3"));
+        assertTrue(restoreError(newer).contains("version 4"));
+    }
+
+    @Test
+    void rejectsBackupOfUnreleasedBuild() {
+        byte[] older = file.clone();
+        older[9] = 2;
+        assertTrue(restoreError(older).contains("written by an unreleased build"));
     }
 
     @Test

@@ -95,7 +95,10 @@ public final class GoldenFileFixtures {
             List.of("openid", "profile"),
             "groups",
             new TreeMap<>(Map.of("network", OperatorRole.ADMIN)),
-            Duration.ofMinutes(5));
+            Duration.ofMinutes(5),
+            null,
+            null,
+            null);
 
     public static final Operator OPERATOR =
             new Operator(OperatorId.of(7), "admin", OperatorRole.ADMIN, bytes(32, 0x51));
@@ -107,11 +110,7 @@ public final class GoldenFileFixtures {
             51820,
             51821,
             new NodeEndpoints.ReflexiveCandidate(Endpoint.parse("192.0.2.9:40001"), true));
-    public static final ManagerEndpoints SERVICES = new ManagerEndpoints("m1.example.net:7443", "m1.example.net:7800");
-
-    private static final ManagerEndpoints LEVEL_SERVICES =
-            new ManagerEndpoints("m1.example.net:7443", "m1.example.net:7800", 2, null);
-    private static final ManagerEndpoints KEY_SERVICES =
+    public static final ManagerEndpoints SERVICES =
             new ManagerEndpoints("m1.example.net:7443", "m1.example.net:7800", 2, bytes(65, 0x65));
 
     /** An access policy that uses every form of selector and port range. */
@@ -136,7 +135,8 @@ public final class GoldenFileFixtures {
 
     public static final DnsSettings DNS = new DnsSettings(
             "corp.example",
-            List.of(new DnsRecord(new NodeName("db"), "10.80.0.9"), new DnsRecord(new NodeName("www"), "web-1")));
+            List.of(new DnsRecord(new NodeName("db"), "10.80.0.9"), new DnsRecord(new NodeName("www"), "web-1")),
+            List.of());
 
     private static final DnsUpstream UPSTREAM =
             new DnsUpstream("corp.example", List.of(Endpoint.parse("10.3.1.53:53")));
@@ -179,43 +179,31 @@ public final class GoldenFileFixtures {
         Duration hour = Duration.ofHours(1);
         commands.put(
                 "create-token-1",
-                new CreateToken(TOKEN, NodeRole.PEER, TIME, Duration.ofMinutes(90), 5, tags, address, true));
-        commands.put(
-                "create-token-1-nulls",
-                new CreateToken(TOKEN, NodeRole.MGMT, null, hour, 0, new TreeSet<>(), null, false));
-        Duration grace = Duration.ofMinutes(20);
-        commands.put(
-                "create-token-1-approval",
-                new CreateToken(TOKEN, NodeRole.PEER, null, hour, 0, new TreeSet<>(), null, true, true, grace, null));
-        commands.put(
-                "create-token-1-name",
                 new CreateToken(
                         TOKEN,
                         NodeRole.PEER,
-                        null,
-                        hour,
-                        1,
-                        new TreeSet<>(),
-                        null,
-                        false,
-                        false,
-                        null,
+                        TIME,
+                        Duration.ofMinutes(90),
+                        5,
+                        tags,
+                        address,
+                        true,
+                        true,
+                        Duration.ofMinutes(20),
                         new NodeName("db-1")));
+        commands.put(
+                "create-token-1-nulls",
+                new CreateToken(TOKEN, NodeRole.MGMT, null, hour, 0, new TreeSet<>(), null, false, false, null, null));
+
         commands.put("revoke-token-1", new Command.RevokeToken(TOKEN, true));
         NodeName m1 = new NodeName("m1");
         commands.put("join-node-1", new JoinNode(TOKEN, NODE, NodeRole.MGMT, m1, KEYS, ENDPOINTS, SERVICES));
-        commands.put(
-                "join-node-1-level", new JoinNode(TOKEN, NODE, NodeRole.MGMT, m1, KEYS, ENDPOINTS, LEVEL_SERVICES));
-        commands.put("join-node-1-key", new JoinNode(TOKEN, NODE, NodeRole.MGMT, m1, KEYS, ENDPOINTS, KEY_SERVICES));
-        commands.put("update-node-1-key", new InternalCommand.UpdateNode(NODE, ENDPOINTS, KEY_SERVICES));
-        commands.put("update-node-1-level", new InternalCommand.UpdateNode(NODE, ENDPOINTS, LEVEL_SERVICES));
         commands.put("join-node-1-nulls", new JoinNode(null, NODE, NodeRole.PEER, null, KEYS, ENDPOINTS, null));
-        commands.put("update-node-1", new InternalCommand.UpdateNode(NODE, ENDPOINTS, SERVICES));
+        commands.put("update-node-1", new InternalCommand.UpdateNode(NODE, REFLEXIVE, SERVICES));
         commands.put("update-node-1-nulls", new InternalCommand.UpdateNode(NODE, ENDPOINTS, null));
-        commands.put("update-node-1-reflexive", new InternalCommand.UpdateNode(NODE, REFLEXIVE, null));
         commands.put("remove-node-1", new Command.RemoveNode(NODE, "left; \"quoted\", ü"));
-        commands.put("quarantine-node-1", new Command.QuarantineNode(NODE, "lost"));
-        commands.put("quarantine-node-1-period", new Command.QuarantineNode(NODE, "lost", Duration.ofHours(2)));
+        commands.put("quarantine-node-1-nulls", new Command.QuarantineNode(NODE, "lost"));
+        commands.put("quarantine-node-1", new Command.QuarantineNode(NODE, "lost", Duration.ofHours(2)));
         commands.put("release-node-1", new Command.ReleaseNode(NODE));
         commands.put("rotate-node-key-1", new Command.RotateNodeKey(NODE));
         commands.put("publish-key-1", new InternalCommand.PublishKey(NODE, InterfaceSlot.SPARE, key(3)));
@@ -298,19 +286,25 @@ public final class GoldenFileFixtures {
                 List.of(site),
                 true,
                 Duration.ofDays(90),
-                sealedKey);
+                sealedKey,
+                null);
 
-        commands.put("approve-routes-1-same-site", new Command.ApproveRoutes(device.id(), List.of(site), true));
         commands.put("activate-router-1", new InternalCommand.ActivateRouter(device.id(), site));
         List<Prefix> pools = List.of(Prefix.parse("10.8.0.0/24"));
-        commands.put(
-                "set-gateways-1",
-                new SetGateways(GATEWAYS, List.of(NodeId.of(1)), 1, sealedKey, pools, List.of(device)));
+        commands.put("set-gateways-1", new SetGateways(GATEWAYS, List.of(NodeId.of(1)), 1, sealedKey, false));
         commands.put("add-device-1", new InternalCommand.AddDevice(TokenId.of(1), device, 1));
-        commands.put("set-gateways-1-nulls", new SetGateways(GATEWAYS, List.of(), 1, null, List.of(), List.of()));
+        commands.put("set-gateways-1-nulls", new SetGateways(GATEWAYS, List.of(), 1, null, false));
         AgentlessDeviceSpec minimal = new AgentlessDeviceSpec(
-                device.id(), device.name(), device.key(), List.of(), new TreeSet<>(), List.of(), false, null, null);
-        commands.put("set-gateways-1-force", new SetGateways(GATEWAYS, List.of(), 1, null, List.of(), List.of(), true));
+                device.id(),
+                device.name(),
+                device.key(),
+                List.of(),
+                new TreeSet<>(),
+                List.of(),
+                false,
+                null,
+                null,
+                null);
         AgentlessDeviceSpec dialed = new AgentlessDeviceSpec(
                 device.id(),
                 device.name(),
@@ -336,8 +330,7 @@ public final class GoldenFileFixtures {
         commands.put("add-tenant-1", new InternalCommand.AddTenant("tenant:acme"));
         commands.put("bypass-hub-1", new InternalCommand.BypassHub(NodeId.of(1), true));
         commands.put("move-devices-1", new InternalCommand.MoveDevices(NodeId.of(1), List.of(device.id())));
-        commands.put("set-policy-1-merge-tenants", new Command.SetPolicy(null, true));
-        commands.put("set-policy-1-none", new Command.SetPolicy(null));
+        commands.put("set-policy-1-none", new Command.SetPolicy(null, true));
         return commands;
     }
 

@@ -132,7 +132,7 @@ class GoldenFormatTest {
     void clockDatagramMatchesGoldenFile() {
         for (Boolean requestsReply : new Boolean[] {null, true}) {
             ClusterClock.ClockMessage value = new ClusterClock.ClockMessage(GoldenFileFixtures.TIME, requestsReply);
-            String name = "datagram/clock-1" + (requestsReply == null ? "" : "-asks");
+            String name = "datagram/clock-1" + (requestsReply == null ? "" : "-request");
             byte[] encoded = JsonRecordCodec.write(value);
             assertEquals(value, JsonRecordCodec.read(GoldenFiles.read(name, encoded), ClusterClock.ClockMessage.class));
             GoldenFiles.check(name, encoded);

@@ -74,14 +74,15 @@ class RouteFailoverPlannerTest {
         }
         NodeName name = new NodeName("phone");
         AgentlessDeviceSpec phone = new AgentlessDeviceSpec(
-                PHONE, name, TestStateMachine.key(9), List.of(), new TreeSet<>(), List.of(), false, null, null);
+                PHONE, name, TestStateMachine.key(9), List.of(), new TreeSet<>(), List.of(), false, null, null, null);
         submit(new InternalCommand.SetGateways(
                 new GatewaySettings(TestStateMachine.key(8), "vpn", 51_822, List.of()),
                 List.of(FIRST, SECOND),
                 fabric.view().sealingKeyState().generation(),
                 Bytes.parseHex("01"),
-                List.of(),
-                List.of(phone)));
+                false));
+        submit(new InternalCommand.AddDevice(
+                null, phone, fabric.view().sealingKeyState().generation()));
         handshakes.put(FIRST, now);
         advance(10, FIRST, SECOND);
     }

@@ -90,7 +90,7 @@ class SigningKeyControllerTest {
     void keepsOldKeysWhileTheirTokensAreValid() {
         Duration lifetime = Duration.ofDays(300);
         submit(new InternalCommand.CreateToken(
-                TokenId.of(1), NodeRole.PEER, null, lifetime, 0, new TreeSet<>(), null, false));
+                TokenId.of(1), NodeRole.PEER, null, lifetime, 0, new TreeSet<>(), null, false, false, null, null));
         for (SigningKeyType key : new SigningKeyType[] {SigningKeyType.TOKEN, SigningKeyType.CA}) {
             rotate(key);
         }

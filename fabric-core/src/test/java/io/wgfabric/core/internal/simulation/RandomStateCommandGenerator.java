@@ -21,6 +21,7 @@ import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.state.InternalCommand;
+import io.wgfabric.core.internal.state.TestStateMachine;
 import io.wgfabric.core.internal.state.model.FabricState;
 import io.wgfabric.protocol.internal.FeatureLevels;
 import java.nio.ByteBuffer;
@@ -92,7 +93,10 @@ final class RandomStateCommandGenerator {
                 random.nextInt(4),
                 new TreeSet<>(),
                 null,
-                false);
+                false,
+                false,
+                null,
+                null);
     }
 
     private TokenId recentToken(SplittableRandom random) {
@@ -110,7 +114,9 @@ final class RandomStateCommandGenerator {
                 null,
                 new NodePublicKeys(key(2 * number), key(2 * number + 1)),
                 ENDPOINTS,
-                role == NodeRole.MGMT ? new ManagerEndpoints("m:7443", "m:7800", FeatureLevels.LATEST, null) : null);
+                role == NodeRole.MGMT
+                        ? new ManagerEndpoints("m:7443", "m:7800", FeatureLevels.LATEST, TestStateMachine.MANAGER_KEY)
+                        : null);
         return new GeneratedCommand(new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"), join);
     }
 

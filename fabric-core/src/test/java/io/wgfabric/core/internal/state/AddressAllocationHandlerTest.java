@@ -262,7 +262,17 @@ class AddressAllocationHandlerTest {
     void removedEphemeralNodeReleasesItsAddress() {
         TokenId ephemeralToken = TokenId.of(2);
         machine.commit(new InternalCommand.CreateToken(
-                ephemeralToken, NodeRole.PEER, null, Duration.ofHours(1), 0, new TreeSet<>(), null, true));
+                ephemeralToken,
+                NodeRole.PEER,
+                null,
+                Duration.ofHours(1),
+                0,
+                new TreeSet<>(),
+                null,
+                true,
+                false,
+                null,
+                null));
         machine.join(ephemeralToken, 1).orThrow();
         remove(1).orThrow();
 

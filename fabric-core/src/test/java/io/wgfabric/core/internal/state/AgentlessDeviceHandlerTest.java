@@ -44,13 +44,16 @@ class AgentlessDeviceHandlerTest {
         machine.commit(setGateways(100, 51_822));
     }
 
-    private Command setGateways(int key, int port, AgentlessDeviceSpec... devices) {
-        boolean isImport = devices.length > 0;
-        List<Address> addresses = isImport ? List.of(Address.parse("10.8.0.1")) : List.of();
-        List<Prefix> pools = isImport ? List.of(Prefix.parse("10.8.0.0/24")) : List.of();
-        GatewaySettings settings = new GatewaySettings(TestStateMachine.key(key), "vpn", port, addresses);
-        return new InternalCommand.SetGateways(
-                settings, List.of(NodeId.of(1)), sealingGeneration, SEALED, pools, List.of(devices));
+    private Command setGateways(int key, int port) {
+        var settings = new GatewaySettings(TestStateMachine.key(key), "vpn", port, List.of());
+        return new InternalCommand.SetGateways(settings, List.of(NodeId.of(1)), sealingGeneration, SEALED, false);
+    }
+
+    private Command importServer(int key, int port, AgentlessDeviceSpec... devices) {
+        var settings = new GatewaySettings(TestStateMachine.key(key), "vpn", port, List.of(Address.parse("10.8.0.1")));
+        List<Prefix> pools = List.of(Prefix.parse("10.8.0.0/24"));
+        return new InternalCommand.ImportServer(
+                settings, List.of(NodeId.of(1)), sealingGeneration, SEALED, pools, List.of(), List.of(devices));
     }
 
     private static AgentlessDeviceSpec device(int number, String... addressesAndRoutes) {
@@ -69,7 +72,8 @@ class AgentlessDeviceHandlerTest {
                         .toList(),
                 false,
                 Duration.ofDays(1),
-                SEALED);
+                SEALED,
+                null);
     }
 
     private Command add(AgentlessDeviceSpec device) {
@@ -156,24 +160,18 @@ class AgentlessDeviceHandlerTest {
 
     @Test
     void importIsAtomicAndNeverDisconnectsExistingDevices() {
-        assertRejected(Reason.INVALID, ADMIN, setGateways(101, 51_820, device(2, "10.8.0.2")));
+        assertRejected(Reason.INVALID, ADMIN, importServer(101, 51_820, device(2, "10.8.0.2")));
         assertRejected(
-                Reason.ADDRESS_TAKEN, ADMIN, setGateways(101, 51_900, device(2, "10.8.0.2"), device(3, "10.8.0.2")));
-        machine.commit(ADMIN, setGateways(101, 51_900, device(2, "10.8.0.2")));
+                Reason.ADDRESS_TAKEN, ADMIN, importServer(101, 51_900, device(2, "10.8.0.2"), device(3, "10.8.0.2")));
+        machine.commit(ADMIN, importServer(101, 51_900, device(2, "10.8.0.2")));
         assertEquals("[10.8.0.2]", machine.node(2).addresses().toString());
-        assertRejected(Reason.INVALID, ADMIN, setGateways(102, 51_900, device(3, "10.8.0.3")));
+        assertRejected(Reason.INVALID, ADMIN, importServer(102, 51_900, device(3, "10.8.0.3")));
     }
 
     private Command useGateways(boolean force, int... nodes) {
         GatewaySettings settings = new GatewaySettings(TestStateMachine.key(100), "vpn", 51_822, List.of());
         return new InternalCommand.SetGateways(
-                settings,
-                IntStream.of(nodes).mapToObj(NodeId::of).toList(),
-                sealingGeneration,
-                null,
-                List.of(),
-                List.of(),
-                force ? Boolean.TRUE : null);
+                settings, IntStream.of(nodes).mapToObj(NodeId::of).toList(), sealingGeneration, null, force);
     }
 
     private void addHub(int number, String... routes) {

@@ -43,7 +43,7 @@ class FeatureLevelTest {
     private final TokenId token = machine.token(1, NodeRole.MGMT, 5);
 
     private static ManagerEndpoints services(int level) {
-        return new ManagerEndpoints("m:7443", "m:7800", level, null);
+        return new ManagerEndpoints("m:7443", "m:7800", level, TestStateMachine.MANAGER_KEY);
     }
 
     private CommandOutcome join(long id, int level) {
@@ -79,7 +79,7 @@ class FeatureLevelTest {
         assertTrue(machine.state.auditEntries().stream()
                 .anyMatch(entry -> entry.action().equals("raise-feature-level")
                         && entry.outcome().equals("accepted")
-                        && entry.subject().equals("level 2")));
+                        && entry.subject().equals("feature-level-2")));
     }
 
     @Test

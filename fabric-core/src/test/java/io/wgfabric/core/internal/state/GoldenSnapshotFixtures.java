@@ -112,20 +112,22 @@ public final class GoldenSnapshotFixtures {
                 manager.name(),
                 manager.tags(),
                 new Node.Enrollment(
-                        manager.role(), manager.addresses(), manager.token(), TIME, true, Duration.ofMinutes(20)),
+                        manager.role(), manager.addresses(), manager.token(), TIME, true, Duration.ofMinutes(20), null),
                 new Node.Status(NodeState.QUARANTINED, TIME, Message.text("lost"), LATER, operator),
                 new Node.KeyState(manager.keys(), null, null),
-                new Node.Connectivity(manager.endpoints(), manager.services(), null));
+                new Node.Connectivity(manager.endpoints(), manager.services(), NodeRoutingConfig.NONE, false),
+                Node.NameOrigin.OPERATOR);
         Duration grace = Duration.ofMinutes(20);
         Token approvalToken = unlimitedToken(6, true, true, grace);
         Node removed = new Node(
                 NodeId.of(77),
                 new NodeName("gone"),
                 new TreeSet<>(),
-                new Node.Enrollment(NodeRole.PEER, List.of(), TOKEN, TIME, false, null),
+                new Node.Enrollment(NodeRole.PEER, List.of(), TOKEN, TIME, false, null, null),
                 new Node.Status(NodeState.PENDING, TIME, Message.text("waits for approval"), null, operator),
                 new Node.KeyState(new NodePublicKeys(key(6), key(7)), null, null),
-                new Node.Connectivity(NodeEndpoints.fixedAt(List.of(), 51820), null, null));
+                new Node.Connectivity(NodeEndpoints.fixedAt(List.of(), 51820), null, NodeRoutingConfig.NONE, false),
+                Node.NameOrigin.OPERATOR);
         return ClusterStateFixtures.modify(base, draft -> {
             draft.updateNode(quarantined);
             draft.tokens = draft.tokens.plus(approvalToken.id(), approvalToken);
@@ -139,11 +141,12 @@ public final class GoldenSnapshotFixtures {
         FabricState base = baseState();
         Node manager = Objects.requireNonNull(base.nodes().get(NODE));
         List<Prefix> advertised = List.of(Prefix.parse("192.168.7.0/24"), Prefix.parse("0.0.0.0/0"));
-        Node router = manager.withRouting(new NodeRoutingConfig(true, advertised, advertised.subList(0, 1)))
+        Node router = manager.withRouting(
+                        new NodeRoutingConfig(true, advertised, advertised.subList(0, 1), List.of(), null, false, null))
                 .withKeys(manager.keys(), LATER);
         NodeId peerId = NodeId.of(0x7fff_ffff_ffff_ffffL);
         Node defaultRouter = Objects.requireNonNull(base.nodes().get(peerId))
-                .withRouting(new NodeRoutingConfig(null, advertised, advertised));
+                .withRouting(new NodeRoutingConfig(null, advertised, advertised, List.of(), null, false, null));
         Cluster cluster = Objects.requireNonNull(base.cluster())
                 .withMeshSettings(new MeshSettings(Topology.HUB, Duration.ofDays(30)));
         return with(
@@ -240,7 +243,11 @@ public final class GoldenSnapshotFixtures {
                 new Node.Status(NodeState.ACTIVE, TIME, Message.text("joined"), null, Actor.system("test")),
                 new Node.KeyState(new NodePublicKeys(key(9), key(9)), null, null),
                 new Node.Connectivity(
-                        NodeEndpoints.NONE, null, new NodeRoutingConfig(null, site, site, site, NODE, null, tunnel)));
+                        NodeEndpoints.NONE,
+                        null,
+                        new NodeRoutingConfig(null, site, site, site, NODE, false, tunnel),
+                        false),
+                Node.NameOrigin.OPERATOR);
         return with(
                 Objects.requireNonNull(base.cluster()).withGateways(GoldenFileFixtures.GATEWAYS),
                 base.keyring().secrets(),
@@ -254,18 +261,20 @@ public final class GoldenSnapshotFixtures {
                 NODE,
                 new NodeName("m1"),
                 new TreeSet<>(List.of("core")),
-                new Node.Enrollment(NodeRole.MGMT, managerAddresses, TOKEN, TIME, false, null),
+                new Node.Enrollment(NodeRole.MGMT, managerAddresses, TOKEN, TIME, false, null, null),
                 new Node.Status(NodeState.ACTIVE, LATER, Message.text("joined"), null, Actor.system("test")),
                 new Node.KeyState(KEYS, null, new KeyRotation(KeyRotation.Phase.REKEY_SPARE, TIME, new Revision(40))),
-                new Node.Connectivity(ENDPOINTS, SERVICES, null));
+                new Node.Connectivity(ENDPOINTS, SERVICES, NodeRoutingConfig.NONE, false),
+                Node.NameOrigin.OPERATOR);
         Node peer = new Node(
                 NodeId.of(0x7fff_ffff_ffff_ffffL),
                 new NodeName("p1"),
                 new TreeSet<>(),
-                new Node.Enrollment(NodeRole.PEER, List.of(Address.parse("10.80.0.2")), null, TIME, true, null),
+                new Node.Enrollment(NodeRole.PEER, List.of(Address.parse("10.80.0.2")), null, TIME, true, null, null),
                 new Node.Status(NodeState.QUARANTINED, LATER, Message.text("lost"), null, Actor.system("test")),
                 new Node.KeyState(new NodePublicKeys(key(4), key(5)), null, null),
-                new Node.Connectivity(new NodeEndpoints(List.of(), 51820, 51821), null, null));
+                new Node.Connectivity(new NodeEndpoints(List.of(), 51820, 51821), null, NodeRoutingConfig.NONE, false),
+                Node.NameOrigin.OPERATOR);
 
         TreePMap<Address, NodeId> leases = TreePMap.empty();
         for (Node node : List.of(manager, peer)) {

@@ -96,6 +96,7 @@ class NameGuardTest {
                 List.of(),
                 false,
                 null,
+                null,
                 null);
     }
 
@@ -105,13 +106,19 @@ class NameGuardTest {
     }
 
     private Command importDevices(AgentlessDeviceSpec... devices) {
-        return new InternalCommand.SetGateways(
+        return new InternalCommand.ImportServer(
                 new GatewaySettings(TestStateMachine.key(99), "vpn", 51_822, List.of()),
                 List.of(NodeId.of(100)),
                 machine.state.keyring().sealing().generation(),
                 Bytes.parseHex("01"),
                 List.of(),
+                List.of(),
                 List.of(devices));
+    }
+
+    private void assertImportRenames(NodeName name) {
+        machine.commit(importDevices(device(name)));
+        assertEquals(new NodeName(name + "-2"), machine.node(50).name());
     }
 
     /** Asserts that a command is rejected and changes nothing, which includes the uses of tokens. */
@@ -132,13 +139,20 @@ class NameGuardTest {
                         join(guests, 2, name),
                         new Command.RenameNode(FIRST, name),
                         addDevice(null, name),
-                        importDevices(device(name)),
                         createToken(NodeRole.PEER, name, false),
                         new Command.ReserveAddress(ADDRESS, name),
                         addRecord(name, "192.0.2.9"),
                         new Command.ChangeDns("vpn." + text, List.of(), List.of()),
                         new Command.SetDnsUpstream(new DnsUpstream(text, List.of(Endpoint.parse("192.0.2.9:53")))))
                 .forEach(command -> assertRejected(Reason.INVALID, command));
+        assertImportRenames(name);
+        assertImportRenames(name);
+        assertImportRenames(name);
+        assertImportRenames(name);
+        assertImportRenames(name);
+        assertImportRenames(name);
+        assertImportRenames(name);
+        assertImportRenames(name);
         machine.commit(join(guests, 2, new NodeName(text + "-1")));
     }
 
@@ -155,7 +169,7 @@ class NameGuardTest {
 
         assertRejected(Reason.NOT_ALLOWED, join(guests, 2, DB));
         assertRejected(Reason.NOT_ALLOWED, addDevice(token(NodeRole.DEVICE, null, false), DB));
-        assertRejected(Reason.NOT_ALLOWED, importDevices(device(DB)));
+        assertImportRenames(DB);
         machine.commit(join(token(NodeRole.PEER, DB, false), 2, new NodeName("localhost")));
         assertEquals(DB, machine.node(2).name());
         assertTrue(machine.node(2).isActive());

@@ -71,7 +71,17 @@ class NodeCommandHandlerTest {
     void onlyReplacementOfEphemeralNodeInheritsItsAddress() {
         InternalCommand.CreateToken template = machine.createToken(7, NodeRole.PEER, 0);
         machine.commit(new InternalCommand.CreateToken(
-                template.token(), NodeRole.PEER, null, template.ttl(), 0, template.tags(), null, true));
+                template.token(),
+                NodeRole.PEER,
+                null,
+                template.ttl(),
+                0,
+                template.tags(),
+                null,
+                true,
+                false,
+                null,
+                null));
         machine.join(template.token(), 5).orThrow();
         Address address = machine.node(5).addresses().get(0);
         machine.commit(new Command.RemoveNode(NodeId.of(5), "gone"));

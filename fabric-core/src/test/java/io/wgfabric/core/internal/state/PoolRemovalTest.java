@@ -121,7 +121,7 @@ class PoolRemovalTest {
         machine.commit(
                 ADMIN,
                 new InternalCommand.SetGateways(
-                        settings, List.of(NodeId.of(1)), sealing(), Bytes.parseHex("01"), List.of(), List.of()));
+                        settings, List.of(NodeId.of(1)), sealing(), Bytes.parseHex("01"), false));
     }
 
     private void addDevice(int number, Address address) {
@@ -133,6 +133,7 @@ class PoolRemovalTest {
                 new TreeSet<>(),
                 List.of(),
                 false,
+                null,
                 null,
                 null);
         machine.commit(ADMIN, new InternalCommand.AddDevice(null, device, sealing()));

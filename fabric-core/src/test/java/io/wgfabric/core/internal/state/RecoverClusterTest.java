@@ -169,6 +169,7 @@ class RecoverClusterTest {
     }
 
     private static InternalCommand.JoinNode joinWithoutToken(long id) {
-        return TestStateMachine.joinNode(null, id, NodeRole.MGMT, new ManagerEndpoints("m:7443", "m:7800"));
+        return TestStateMachine.joinNode(
+                null, id, NodeRole.MGMT, new ManagerEndpoints("m:7443", "m:7800", 1, TestStateMachine.MANAGER_KEY));
     }
 }

@@ -20,7 +20,6 @@ import io.wgfabric.core.internal.command.Event;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.pcollections.TreePMap;
@@ -28,7 +27,6 @@ import org.pcollections.TreePMap;
 /** Tests that rotating the key that encrypts the cluster's secrets is all-or-nothing. */
 class SealingKeyHandlerTest {
     private static final Bytes OLD_SECRET = Bytes.of(new byte[] {1, 2, 3});
-    private static final Bytes MANAGER_KEY = Bytes.of(new byte[ManagerEndpoints.KEY_BYTES]);
 
     private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
     private final TokenId token = machine.token(1, NodeRole.MGMT, 9);
@@ -37,12 +35,12 @@ class SealingKeyHandlerTest {
     void setUp() {
         machine.state = ClusterStateFixtures.with(
                 machine.state, TreePMap.singleton("token-key", OLD_SECRET).plus("ca-key", OLD_SECRET));
-        join(1, MANAGER_KEY);
-        join(2, MANAGER_KEY);
+        join(1);
+        join(2);
     }
 
-    private void join(long id, @Nullable Bytes key) {
-        ManagerEndpoints services = new ManagerEndpoints("m:7443", "m:7800", 2, key);
+    private void join(long id) {
+        ManagerEndpoints services = new ManagerEndpoints("m:7443", "m:7800", 2, TestStateMachine.MANAGER_KEY);
         machine.commit(TestStateMachine.joinNode(token, id, NodeRole.MGMT, services));
     }
 
@@ -95,13 +93,6 @@ class SealingKeyHandlerTest {
         machine.commit(new Command.QuarantineNode(NodeId.of(2), "lost"));
         assertEquals(Reason.SEALING_OUTDATED, rejectionReason(rotation(2, 1, 2)));
         machine.commit(ADMIN, rotation(2, 1));
-    }
-
-    @Test
-    void rejectsRotationIfManagerHasNoPublicKey() {
-        join(3, null);
-
-        assertEquals(Reason.SEALING_OUTDATED, rejectionReason(rotation(2, 1, 2, 3)));
     }
 
     @Test

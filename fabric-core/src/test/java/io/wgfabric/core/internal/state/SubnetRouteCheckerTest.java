@@ -60,8 +60,8 @@ class SubnetRouteCheckerTest {
 
     private Command importDevices(AgentlessDeviceSpec device) {
         var settings = new GatewaySettings(TestStateMachine.key(100), "vpn", 51_822, List.of());
-        return new InternalCommand.SetGateways(
-                settings, List.of(MANAGER), sealing, Bytes.parseHex("01"), List.of(), List.of(device));
+        return new InternalCommand.ImportServer(
+                settings, List.of(MANAGER), sealing, Bytes.parseHex("01"), List.of(), List.of(), List.of(device));
     }
 
     private static AgentlessDeviceSpec device(int id, List<Prefix> routes) {
@@ -73,6 +73,7 @@ class SubnetRouteCheckerTest {
                 new TreeSet<>(),
                 routes,
                 false,
+                null,
                 null,
                 null);
     }

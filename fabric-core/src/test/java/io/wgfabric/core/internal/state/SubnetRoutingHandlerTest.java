@@ -106,7 +106,8 @@ class SubnetRoutingHandlerTest {
     @Test
     void managerIsHubByDefault() {
         TokenId token = machine.token(2, NodeRole.MGMT, 0);
-        ManagerEndpoints services = new ManagerEndpoints("m:7443", "m:7800", FeatureLevels.LATEST, null);
+        ManagerEndpoints services =
+                new ManagerEndpoints("m:7443", "m:7800", FeatureLevels.LATEST, TestStateMachine.MANAGER_KEY);
         machine.commit(TestStateMachine.joinNode(token, 3, NodeRole.MGMT, services));
         assertTrue(member(3).isHub());
         setHub(3, false).orThrow();

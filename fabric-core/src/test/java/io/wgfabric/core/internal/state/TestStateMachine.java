@@ -44,6 +44,7 @@ import org.jspecify.annotations.Nullable;
 /** A state machine for tests, with a settable clock and helpers for common commands. */
 public final class TestStateMachine {
     public static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
+    public static final Bytes MANAGER_KEY = Bytes.of(new byte[ManagerEndpoints.KEY_BYTES]);
     public static final Actor SYSTEM = Actor.system("test");
     static final Actor ADMIN = new Actor(Actor.Kind.OPERATOR, OperatorId.of(1).text(), "");
 
@@ -123,12 +124,32 @@ public final class TestStateMachine {
 
     public InternalCommand.CreateToken createToken(long id, NodeRole role, int uses) {
         return new InternalCommand.CreateToken(
-                TokenId.of(id), role, null, Duration.ofHours(1), uses, Collections.emptySortedSet(), null, false);
+                TokenId.of(id),
+                role,
+                null,
+                Duration.ofHours(1),
+                uses,
+                Collections.emptySortedSet(),
+                null,
+                false,
+                false,
+                null,
+                null);
     }
 
     public InternalCommand.CreateToken createTokenWithAddress(long id, Address address) {
         return new InternalCommand.CreateToken(
-                TokenId.of(id), NodeRole.PEER, null, Duration.ofHours(1), 1, new TreeSet<>(), address, false);
+                TokenId.of(id),
+                NodeRole.PEER,
+                null,
+                Duration.ofHours(1),
+                1,
+                new TreeSet<>(),
+                address,
+                false,
+                false,
+                null,
+                null);
     }
 
     public CommandOutcome join(TokenId token, long node) {
@@ -140,13 +161,17 @@ public final class TestStateMachine {
     }
 
     public CommandOutcome joinManager(TokenId token, long node) {
-        ManagerEndpoints services = new ManagerEndpoints("m:7443", "m:7800", FeatureLevels.LATEST, null);
+        ManagerEndpoints services = new ManagerEndpoints("m:7443", "m:7800", FeatureLevels.LATEST, MANAGER_KEY);
         return apply(
                 new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"), joinNode(token, node, NodeRole.MGMT, services));
     }
 
     public static InternalCommand.JoinNode joinNode(TokenId token, long node, NodeRole role) {
-        return joinNode(token, node, role, role == NodeRole.MGMT ? new ManagerEndpoints("m:7443", "m:7800") : null);
+        return joinNode(
+                token,
+                node,
+                role,
+                role == NodeRole.MGMT ? new ManagerEndpoints("m:7443", "m:7800", 1, MANAGER_KEY) : null);
     }
 
     static InternalCommand.JoinNode joinNode(

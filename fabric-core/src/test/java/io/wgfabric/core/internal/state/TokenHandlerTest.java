@@ -82,7 +82,17 @@ class TokenHandlerTest {
         InternalCommand.CreateToken template = machine.createToken(1, NodeRole.PEER, 1);
         Instant notBefore = machine.now.plusSeconds(60);
         machine.commit(new InternalCommand.CreateToken(
-                template.token(), template.role(), notBefore, template.ttl(), 1, template.tags(), null, false));
+                template.token(),
+                template.role(),
+                notBefore,
+                template.ttl(),
+                1,
+                template.tags(),
+                null,
+                false,
+                false,
+                null,
+                null));
         assertEquals(Reason.TOKEN_NOT_YET_VALID, reasonOf(machine.join(template.token(), 1)));
     }
 

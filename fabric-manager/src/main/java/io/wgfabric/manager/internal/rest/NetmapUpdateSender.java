@@ -48,7 +48,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
     /** Time after which a client that stops reading is dropped. It gets the latest state when it reconnects. */
     static final Duration STALL_TIMEOUT = Duration.ofSeconds(10);
 
-    /** How long this manager keeps netmap streams open without a Raft leader. Closing them makes agents fail over. */
+    /** How long this manager keeps watch streams open without a Raft leader. Closing them makes agents fail over. */
     static final Duration LEADERLESS_TIMEOUT = Duration.ofSeconds(5);
 
     /** The minimum time between two netmap updates, during which changes are batched. */
@@ -70,13 +70,13 @@ public final class NetmapUpdateSender implements AutoCloseable {
      */
     private static final int MAX_UPDATES_PER_SECOND = 2_000;
 
-    /** The maximum number of netmap streams per node. Allows for old streams that are not yet known to be dead. */
+    /** The maximum number of watch streams per node. Allows for old streams that are not yet known to be dead. */
     static final int MAX_STREAMS_PER_NODE = 4;
 
     private static final Logger LOGGER = System.getLogger(NetmapUpdateSender.class.getName());
 
     /**
-     * The message that tells a node why it lost access to the cluster. It ends the netmap stream and carries the state
+     * The message that tells a node why it lost access to the cluster. It ends the watch stream and carries the state
      * version. A node that knows a newer version ignores it.
      */
     private record NodeExcludedMessage(String excluded, long epoch, Revision revision) {}
@@ -84,7 +84,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
     private final RestApiDependencies context;
     private final Set<NetmapStream> streams = ConcurrentHashMap.newKeySet();
 
-    /** The netmap streams of nodes that await approval to join. No netmap reflects changes to their status. */
+    /** The watch streams of nodes that await approval to join. No netmap reflects changes to their status. */
     private final Set<NetmapStream> pendingStreams = ConcurrentHashMap.newKeySet();
 
     private final FairConnectionLimiter<NetmapStream> limiter;

@@ -144,6 +144,7 @@ final class NodeInfoMapper {
         Long grace = node.ephemeral() ? node.gracePeriod().toSeconds() : null;
         List<Prefix> advertised = node.routing().advertised();
         List<Prefix> approved = node.routing().approved();
+        List<Prefix> standby = node.routing().standby();
         return new NodeInfo(
                 node.id(),
                 node.name(),
@@ -167,7 +168,7 @@ final class NodeInfoMapper {
                         node.isHub(),
                         advertised.isEmpty() ? null : advertised,
                         approved.isEmpty() ? null : approved,
-                        node.routing().standby()),
+                        standby.isEmpty() ? null : standby),
                 node.keysValidSince(),
                 device,
                 stale);

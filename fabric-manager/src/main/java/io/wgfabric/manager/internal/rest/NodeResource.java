@@ -279,8 +279,8 @@ final class NodeResource {
         support.respondNoContent(exchange, resolveId(idOrName).thenCompose(node -> {
             boolean isSelf = caller instanceof ApiCallerIdentity.Member member
                     && member.node().id().equals(node);
-            String cause = reason != null && !reason.isBlank() ? reason : isSelf ? "left" : "removed";
-            return nodes.remove(caller.actor(), requestId, node, cause, isSelf || keepToken);
+            return nodes.remove(
+                    caller.actor(), requestId, node, Objects.requireNonNullElse(reason, ""), isSelf || keepToken);
         }));
     }
 

@@ -1,6 +1,5 @@
 package io.wgfabric.manager.internal.server;
 
-import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
@@ -9,6 +8,7 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.manager.internal.storage.HostPort;
+import io.wgfabric.manager.internal.storage.SealingKeyFile;
 import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.system.LogMessageThrottle;
@@ -22,23 +22,16 @@ import java.util.function.Consumer;
 record AdvertisedAddresses(NodeEndpoints endpoints, ManagerEndpoints services) {
     private static final long RESOLVE_RETRY_MILLIS = 1_000;
 
-    /** Returns a copy with the public key used to encrypt secrets for this manager. */
-    AdvertisedAddresses withKey(Bytes key) {
-        return new AdvertisedAddresses(
-                endpoints,
-                new ManagerEndpoints(services.api(), services.replication(), services.maxFeatureLevel(), key));
-    }
-
     AdvertisedAddresses withPorts(WireGuardPorts ports) {
         return new AdvertisedAddresses(ports.applyTo(endpoints), services);
     }
 
     /** Resolves this manager's advertised host name. Retries until it succeeds, as DNS may start late. */
-    static AdvertisedAddresses awaitResolvable(ServerSettings settings, int level, Consumer<String> progress) {
+    static NodeEndpoints awaitResolvable(ServerSettings settings, Consumer<String> progress) {
         LogMessageThrottle logBackoff = null;
         while (true) {
             try {
-                return of(settings, level);
+                return resolve(settings);
             } catch (IOException e) {
                 if (logBackoff == null || logBackoff.isDue(System.nanoTime())) {
                     progress.accept("waiting for advertised host " + settings.advertise()
@@ -78,18 +71,24 @@ record AdvertisedAddresses(NodeEndpoints endpoints, ManagerEndpoints services) {
                 services);
     }
 
-    static AdvertisedAddresses of(ServerSettings settings, int level) throws IOException {
+    /** Checks that the advertised hosts resolve, and returns the WireGuard endpoints. */
+    static NodeEndpoints resolve(ServerSettings settings) throws IOException {
         if (settings.replicationHost() != null
                 && settings.replicationAddress().resolve().isUnresolved()) {
             throw new IOException("cannot resolve host '" + settings.replicationHost() + "'; check --replication-host");
         }
+        return new NodeEndpoints(
+                HostPort.resolveAll(settings.advertise()), settings.wireguardPort(), settings.sparePort());
+    }
+
+    static AdvertisedAddresses of(
+            ServerSettings settings, NodeEndpoints endpoints, int maxFeatureLevel, SealingKeyFile keyFile) {
         return new AdvertisedAddresses(
-                new NodeEndpoints(
-                        HostPort.resolveAll(settings.advertise()), settings.wireguardPort(), settings.sparePort()),
+                endpoints,
                 new ManagerEndpoints(
                         settings.apiAddress().toString(),
                         settings.replicationAddress().toString(),
-                        level,
-                        null));
+                        maxFeatureLevel,
+                        keyFile.managerKey().publicKey()));
     }
 }

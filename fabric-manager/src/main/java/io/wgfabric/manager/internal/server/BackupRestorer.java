@@ -7,6 +7,7 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.backup.Backup;
 import io.wgfabric.core.internal.codec.StateCodec;
@@ -102,7 +103,7 @@ public final class BackupRestorer {
             Path dataDirectory, ServerSettings settings, String user, String reason, ManagerDependencies environment)
             throws IOException {
         new NodeName(settings.name()).requireUnreserved();
-        AdvertisedAddresses baseAddresses = ManagerLauncher.preflight(settings, environment);
+        NodeEndpoints endpoints = ManagerLauncher.preflight(settings, environment);
         FabricStateView view = OfflineStateLoader.viewOf(state);
         ManagerLauncher.requireUnderlayHost(
                 settings, view.cluster().orElseThrow().pools());
@@ -118,7 +119,7 @@ public final class BackupRestorer {
             directory.markKeyFileCreated(keyPath);
             directory.unlock(keyFile);
             AdvertisedAddresses advertised =
-                    baseAddresses.withKey(keyFile.managerKey().publicKey());
+                    AdvertisedAddresses.of(settings, endpoints, environment.featureLevel(), keyFile);
             directory.saveEpoch(new EpochState(epoch, true, null));
             NodeId self = manager.self();
             StoppedRaftLog.create(

@@ -7,6 +7,7 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.security.Actor;
@@ -228,8 +229,7 @@ public final class ClusterDiscovery {
         if (!existing.id().equals(request.replaces())) {
             return CompletableFuture.completedFuture(new DiscoveryResponse(null, null, existing.id()));
         }
-        Command removal =
-                new Command.RemoveNode(existing.id(), "replaced by a new manager after losing its data directory");
+        Command removal = new Command.RemoveNode(existing.id(), MessageCode.MANAGER_REPLACED.with());
         return context.fabric()
                 .submit(ACTOR, new RequestId("succeeded:" + existing.id()), removal)
                 .thenApply(CommandOutcome::orThrow)

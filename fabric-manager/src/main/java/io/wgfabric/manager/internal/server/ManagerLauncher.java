@@ -6,6 +6,7 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.manager.ClusterKeyring;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
@@ -53,7 +54,7 @@ final class ManagerLauncher {
             throws IOException {
         // The first manager joins at the initial feature level, at which the state machine accepts reserved names.
         new NodeName(settings.name()).requireUnreserved();
-        AdvertisedAddresses baseAddresses = preflight(settings, environment);
+        NodeEndpoints endpoints = preflight(settings, environment);
         requireUnderlayHost(settings, pools);
         DataDirectory directory = DataDirectory.create(dataDirectory);
         FabricStateReplica fabric = null;
@@ -68,7 +69,7 @@ final class ManagerLauncher {
             directory.unlock(keyFile);
             directory.saveEpoch(new DataDirectory.EpochState(1, true, null));
             AdvertisedAddresses advertised =
-                    baseAddresses.withKey(keyFile.managerKey().publicKey());
+                    AdvertisedAddresses.of(settings, endpoints, environment.featureLevel(), keyFile);
             ManagerAddressBook addressBook = new ManagerAddressBook(bootstrap.self());
             StoppedRaftLog.create(
                     directory.raftDirectory(),
@@ -97,11 +98,11 @@ final class ManagerLauncher {
             List<HostPort> managers,
             ManagerDependencies environment)
             throws IOException {
-        AdvertisedAddresses baseAddresses = preflight(settings, environment);
+        NodeEndpoints endpoints = preflight(settings, environment);
         DataDirectory directory = DataDirectory.create(dataDirectory);
         SealingKeyFile keyFile;
         try {
-            keyFile = enroll(directory, settings, token, managers, baseAddresses, environment);
+            keyFile = enroll(directory, settings, token, managers, endpoints, environment);
         } catch (ControlPlaneException e) {
             // Without a response, the cluster may have admitted this node, so keep the directory for a retry.
             boolean discard = e.hadNoEffect() && !directory.identityStore().hasJoined();
@@ -112,7 +113,7 @@ final class ManagerLauncher {
             cleanUp(directory, null, !directory.identityStore().hasJoined());
             throw e;
         }
-        return resume(directory, settings, baseAddresses, environment, keyFile, true);
+        return resume(directory, settings, endpoints, environment, keyFile, true);
     }
 
     /** Joins the cluster with a token, and stores the manager's identity, keys and settings. */
@@ -121,7 +122,7 @@ final class ManagerLauncher {
             ServerSettings settings,
             String token,
             List<HostPort> managers,
-            AdvertisedAddresses baseAddresses,
+            NodeEndpoints endpoints,
             ManagerDependencies environment)
             throws IOException {
         Path keyPath = directory.sealingKey(settings);
@@ -129,7 +130,7 @@ final class ManagerLauncher {
         directory.markKeyFileCreated(keyPath);
         directory.unlock(keyFile);
         AdvertisedAddresses advertised =
-                baseAddresses.withKey(keyFile.managerKey().publicKey());
+                AdvertisedAddresses.of(settings, endpoints, environment.featureLevel(), keyFile);
         LocalNodeStore node = new LocalNodeStore(directory.identityStore());
         JoinResponse response = JoinClient.join(
                 node,
@@ -217,7 +218,7 @@ final class ManagerLauncher {
         PortChecker.checkProcessPorts(settings, environment);
         DataDirectory directory = DataDirectory.open(dataDirectory);
         SealingKeyFile keyFile;
-        AdvertisedAddresses baseAddresses;
+        NodeEndpoints endpoints;
         try {
             if (settings.tunnel()) {
                 prepareUnderlay(directory, settings, managers, environment);
@@ -232,13 +233,12 @@ final class ManagerLauncher {
             if (!hints.isEmpty()) {
                 directory.saveManagers(directory.managers().withHints(hints, settings.replicationPort()));
             }
-            baseAddresses =
-                    AdvertisedAddresses.awaitResolvable(settings, environment.featureLevel(), environment.progress());
+            endpoints = AdvertisedAddresses.awaitResolvable(settings, environment.progress());
         } catch (IOException | RuntimeException e) {
             cleanUp(directory, null, false);
             throw e;
         }
-        return resume(directory, settings, baseAddresses, environment, keyFile, false);
+        return resume(directory, settings, endpoints, environment, keyFile, false);
     }
 
     /** Fails if a manager with a tunnel would advertise an overlay address. */
@@ -297,8 +297,8 @@ final class ManagerLauncher {
         }
     }
 
-    /** Checks that this machine can run a manager with these settings. Returns the addresses to advertise. */
-    static AdvertisedAddresses preflight(ServerSettings settings, ManagerDependencies environment) throws IOException {
+    /** Checks that this machine can run a manager with these settings. Returns the endpoints to advertise. */
+    static NodeEndpoints preflight(ServerSettings settings, ManagerDependencies environment) throws IOException {
         PortChecker.check(settings, environment);
         if (settings.tunnel()) {
             try {
@@ -307,14 +307,14 @@ final class ManagerLauncher {
                 throw new IOException(e.getMessage() + "; to run the manager without WireGuard, use --no-tunnel", e);
             }
         }
-        return AdvertisedAddresses.of(settings, environment.featureLevel());
+        return AdvertisedAddresses.resolve(settings);
     }
 
     /** Starts a manager from an existing data directory. Returns once a quorum has confirmed the local state. */
     private static ManagerServer resume(
             DataDirectory directory,
             ServerSettings settings,
-            AdvertisedAddresses baseAddresses,
+            NodeEndpoints endpoints,
             ManagerDependencies environment,
             SealingKeyFile keyFile,
             boolean awaitVoter)
@@ -332,7 +332,7 @@ final class ManagerLauncher {
                 directory.saveEpoch(epoch.withLog());
             }
             ManagerServer server = serveWhenCurrent(
-                    directory, settings, baseAddresses, addressBook, fabric, environment, keyFile, credentials);
+                    directory, settings, endpoints, addressBook, fabric, environment, keyFile, credentials);
             if (awaitVoter) {
                 try {
                     ReplicaCatchUpWaiter.awaitVoter(fabric, identity.node(), environment.progress());
@@ -351,7 +351,7 @@ final class ManagerLauncher {
     private static ManagerServer serveWhenCurrent(
             DataDirectory directory,
             ServerSettings settings,
-            AdvertisedAddresses baseAddresses,
+            NodeEndpoints endpoints,
             ManagerAddressBook addressBook,
             FabricStateReplica fabric,
             ManagerDependencies environment,
@@ -369,7 +369,7 @@ final class ManagerLauncher {
                 renewal,
                 environment.progress());
         AdvertisedAddresses advertised =
-                baseAddresses.withKey(keyFile.managerKey().publicKey());
+                AdvertisedAddresses.of(settings, endpoints, environment.featureLevel(), keyFile);
         return ManagerServer.serve(
                 directory, settings, advertised, addressBook, fabric, environment, keyFile, credentials);
     }

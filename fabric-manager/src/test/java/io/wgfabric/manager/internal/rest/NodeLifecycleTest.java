@@ -45,7 +45,7 @@ class NodeLifecycleTest extends ManagerTestBase {
                 new InputStreamReader(manager.clientFor(node).openStream("/v1/watch"), StandardCharsets.UTF_8));
     }
 
-    /** Returns the next message of the netmap stream that is not a ping. */
+    /** Returns the next message of the watch stream that is not a ping. */
     private static JsonNode nextMessage(BufferedReader lines) throws Exception {
         JsonNode line = Json.mapper().readTree(String.valueOf(lines.readLine()));
         while (line.has("ping")) {

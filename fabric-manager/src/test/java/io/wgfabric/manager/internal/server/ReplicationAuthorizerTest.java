@@ -23,6 +23,7 @@ import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.crypto.ManagerEncryptionKey;
 import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.core.internal.log.RaftRole;
@@ -64,7 +65,17 @@ class ReplicationAuthorizerTest {
                 new Operator(OperatorId.of(1), "admin", OperatorRole.ADMIN, Bytes.of(new byte[32]))));
         TokenId token = TokenId.of(1);
         submit(new InternalCommand.CreateToken(
-                token, NodeRole.MGMT, null, Duration.ofHours(1), 3, Collections.emptySortedSet(), null, false));
+                token,
+                NodeRole.MGMT,
+                null,
+                Duration.ofHours(1),
+                3,
+                Collections.emptySortedSet(),
+                null,
+                false,
+                false,
+                null,
+                null));
         for (int manager = 1; manager <= 3; manager++) {
             submit(
                     new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"),
@@ -75,7 +86,11 @@ class ReplicationAuthorizerTest {
                             new NodeName("m" + manager),
                             new NodePublicKeys(key(2 * manager), key(2 * manager + 1)),
                             new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821),
-                            new ManagerEndpoints("m:7443", "m:7800")));
+                            new ManagerEndpoints(
+                                    "m:7443",
+                                    "m:7800",
+                                    1,
+                                    ManagerEncryptionKey.generate().publicKey())));
         }
     }
 
@@ -145,7 +160,11 @@ class ReplicationAuthorizerTest {
                 new InternalCommand.UpdateNode(
                         NodeId.of(2),
                         new NodeEndpoints(List.of(Address.parse("10.0.200.7")), 51820, 51821),
-                        new ManagerEndpoints("m:7443", "m:7800")));
+                        new ManagerEndpoints(
+                                "m:7443",
+                                "m:7800",
+                                1,
+                                ManagerEncryptionKey.generate().publicKey())));
         assertTrue(
                 newAuthorizer(RaftRole.LEADER).isAllowedSource(overlayAddress(12)),
                 "a manager's underlay address should be allowed");
@@ -154,7 +173,17 @@ class ReplicationAuthorizerTest {
     private void joinPeer(int number, @Nullable Address address) {
         TokenId token = TokenId.of(number);
         submit(new InternalCommand.CreateToken(
-                token, NodeRole.PEER, null, Duration.ofHours(1), 1, Collections.emptySortedSet(), address, false));
+                token,
+                NodeRole.PEER,
+                null,
+                Duration.ofHours(1),
+                1,
+                Collections.emptySortedSet(),
+                address,
+                false,
+                false,
+                null,
+                null));
         NodeName name = new NodeName("p" + number);
         NodePublicKeys keys = new NodePublicKeys(key(2 * number), key(2 * number + 1));
         NodeEndpoints endpoints = new NodeEndpoints(List.of(Address.parse("192.0.2.9")), 51820, 51821);

@@ -157,7 +157,10 @@ final class FakeIdentityProvider implements AutoCloseable {
                 List.of("openid"),
                 "groups",
                 Map.of("admins", OperatorRole.ADMIN, "operators", OperatorRole.OPERATOR),
-                Duration.ofMinutes(10));
+                Duration.ofMinutes(10),
+                null,
+                null,
+                null);
     }
 
     /** Returns the claims of a valid ID token for an admin. */

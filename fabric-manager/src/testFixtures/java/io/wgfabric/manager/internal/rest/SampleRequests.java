@@ -110,7 +110,7 @@ final class SampleRequests {
     /** Configures both the given node and the manager as gateways for agentless devices. */
     private static void makeGateway(NodeId node, TestManager manager) {
         List<String> gateways = List.of(node.text(), manager.context.self().text());
-        SetGatewaysRequest request = new SetGatewaysRequest(gateways, null, null, null);
+        SetGatewaysRequest request = new SetGatewaysRequest(gateways, null, null, null, null);
         AgentlessDeviceService devices = manager.context.devices();
         devices.setGateways(Actor.system("test"), TestCluster.newRequestId(), request)
                 .toCompletableFuture()

@@ -21,6 +21,7 @@ import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.crypto.ManagerEncryptionKey;
 import io.wgfabric.core.internal.crypto.OperatorCredential;
 import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
 import io.wgfabric.core.internal.manager.ClusterKeyring;
@@ -101,7 +102,11 @@ final class TestManager implements AutoCloseable {
         Operator first = new Operator(operator.id(), "first", access, operator.hash());
         List<Prefix> pools = List.of(Prefix.parse("10.0.0.0/16"));
         submit(fabric, ClusterKeyring.bootstrap(cluster, pools, sealer, first, clock.instant()));
-        ManagerEndpoints services = new ManagerEndpoints("127.0.0.1:1", "127.0.0.1:2", FeatureLevels.LATEST, null);
+        ManagerEndpoints services = new ManagerEndpoints(
+                "127.0.0.1:1",
+                "127.0.0.1:2",
+                FeatureLevels.LATEST,
+                ManagerEncryptionKey.generate().publicKey());
         NodeName name = new NodeName("m1");
         submit(fabric, new InternalCommand.JoinNode(null, self, NodeRole.MGMT, name, newKeys(), endpoints(), services));
         ClusterKeyring keyring =
@@ -302,7 +307,11 @@ final class TestManager implements AutoCloseable {
                 newKeys(),
                 endpoints(),
                 role == NodeRole.MGMT
-                        ? new ManagerEndpoints("127.0.0.1:7443", "127.0.0.1:7800", FeatureLevels.LATEST, null)
+                        ? new ManagerEndpoints(
+                                "127.0.0.1:7443",
+                                "127.0.0.1:7800",
+                                FeatureLevels.LATEST,
+                                ManagerEncryptionKey.generate().publicKey())
                         : null,
                 Certificates.createCsr(tls));
     }

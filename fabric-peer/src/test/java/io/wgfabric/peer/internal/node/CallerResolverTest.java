@@ -139,7 +139,7 @@ final class CallerResolverTest {
     @Test
     void usesTheNetmapUntilAManagerAnswersAgain() {
         manager = () -> {
-            throw new ControlPlaneException(404, "not-found", "an older manager");
+            throw new ControlPlaneException(404, "not-found", "no such resource");
         };
         assertEquals(UNCONFIRMED, resolve(MESH));
 

@@ -49,7 +49,7 @@ public final class NetmapStreamClient implements AutoCloseable {
 
     private static final Logger LOGGER = System.getLogger(NetmapStreamClient.class.getName());
 
-    /** Receives the events of the netmap stream. Called on the watch thread. */
+    /** Receives the events of the watch stream. Called on the watch thread. */
     public interface Listener {
         /** Returns the query string that tells the manager which netmap the node already has. May be empty. */
         String query();

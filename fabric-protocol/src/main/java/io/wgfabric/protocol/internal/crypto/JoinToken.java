@@ -54,17 +54,6 @@ public record JoinToken(
         pools = List.copyOf(pools);
     }
 
-    public JoinToken(
-            ClusterId cluster,
-            TokenId id,
-            NodeRole role,
-            Instant notBefore,
-            Instant expires,
-            Bytes pin,
-            List<String> managers) {
-        this(cluster, id, role, notBefore, expires, pin, managers, List.of());
-    }
-
     /**
      * Parses a token without verifying its signature. A joining node has no cluster key to verify it with yet. Use the
      * result only to find a server that matches the CA pin; that server verifies the token.

@@ -330,7 +330,7 @@ public record Netmap(
                     node.joined().truncatedTo(ChronoUnit.MILLIS),
                     node.services() == null ? null : node.services().api(),
                     node.rotation(),
-                    node.routing().isBypassed() ? Boolean.FALSE : node.routing().hub(),
+                    node.routing().bypassed() ? Boolean.FALSE : node.routing().hub(),
                     routes.isEmpty() ? null : routes,
                     tags,
                     node.routing().gateway());

@@ -31,7 +31,7 @@ public interface AgentLauncher extends JoinClient.HostCheck {
     void requireWireGuard(String interfaceName);
 
     /**
-     * Removes names that an earlier agent left in the hosts file, so that they no longer resolve to overlay addresses.
+     * Removes names that the last agent run left in the hosts file, so that they no longer resolve to overlay addresses.
      *
      * @param endpoints each {@code HOST} or {@code HOST:PORT}
      */

@@ -70,7 +70,14 @@ class JoinTokenCodecTest {
         KeyPair otherKeys = KeyPairs.generateEd25519();
         JoinTokenCodec foreign = new JoinTokenCodec(ClusterId.of(8), otherKeys.getPrivate(), otherKeys.getPublic());
         JoinToken foreignToken = new JoinToken(
-                ClusterId.of(8), token.id(), token.role(), NOW, token.expires(), token.pin(), token.managers());
+                ClusterId.of(8),
+                token.id(),
+                token.role(),
+                NOW,
+                token.expires(),
+                token.pin(),
+                token.managers(),
+                List.of());
         assertRejected(Reason.TOKEN_WRONG_CLUSTER, foreign.sign(foreignToken));
     }
 
@@ -208,7 +215,14 @@ class JoinTokenCodecTest {
     void leavesExpiryCheckToStateMachine() {
         Instant start = Instant.EPOCH;
         JoinToken expired = new JoinToken(
-                CLUSTER, token.id(), token.role(), start, start.plusSeconds(1), token.pin(), token.managers());
+                CLUSTER,
+                token.id(),
+                token.role(),
+                start,
+                start.plusSeconds(1),
+                token.pin(),
+                token.managers(),
+                List.of());
         assertInstanceOf(JoinTokenCodec.Verification.Valid.class, tokens.verify(tokens.sign(expired)));
     }
 }

@@ -109,7 +109,8 @@ class JoseInteropTest {
                         Instant.now().minusSeconds(7_200),
                         Instant.now().plus(lifetime),
                         Bytes.of(new byte[32]),
-                        List.of("m1.example.net:7443")));
+                        List.of("m1.example.net:7443"),
+                        List.of()));
     }
 
     private Map<String, String> tokens() {

@@ -156,7 +156,7 @@ class NetmapStreamResourceTest {
     }
 
     /**
-     * Returns the query string that resumes a node's netmap stream. The stream continues from the netmap in the join
+     * Returns the query string that resumes a node's watch stream. The stream continues from the netmap in the join
      * response.
      */
     private String resumeQuery(TestManager.JoinedNode node) {
@@ -360,7 +360,7 @@ class NetmapStreamResourceTest {
         }
     }
 
-    /** Tests the per-node limit on netmap streams. One node must not be able to exhaust a manager's streams. */
+    /** Tests the per-node limit on watch streams. One node must not be able to exhaust a manager's streams. */
     @Test
     void evictsOldestStreamAtPerNodeLimit() throws Exception {
         TestRestClient client = manager.clientFor(manager.join("greedy"));

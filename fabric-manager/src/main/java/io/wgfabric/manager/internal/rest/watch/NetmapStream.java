@@ -62,7 +62,7 @@ public final class NetmapStream {
     private Duration announcedSilence = PING_INTERVAL;
 
     /**
-     * Opens a netmap stream to a node.
+     * Opens a watch stream to a node.
      *
      * @param expires when the client certificate expires
      * @param caGeneration the generation of the CA that issued the certificate

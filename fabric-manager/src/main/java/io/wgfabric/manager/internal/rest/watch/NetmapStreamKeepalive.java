@@ -8,7 +8,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends liveness probes to a node while its netmap stream is idle. This lets the node send fewer heartbeats. The node's
+ * Sends liveness probes to a node while its watch stream is idle. This lets the node send fewer heartbeats. The node's
  * HTTP library acknowledges probes, not its agent. Probing therefore stops unless heartbeats keep requesting it, so a
  * node whose agent hangs goes offline. Times are monotonic nanoseconds. Thread-safe.
  */
