@@ -49,8 +49,8 @@ class EmbeddedRelayTest {
             });
 
             assertEquals(0, stats.lost());
-            assertEquals(Set.of("TLS"), blocked.relayTransports());
-            assertEquals(Set.of("UDP"), open.relayTransports());
+            assertEquals(Set.of("tls"), blocked.relayTransports());
+            assertEquals(Set.of("udp"), open.relayTransports());
         }
     }
 }

@@ -1,6 +1,7 @@
 package io.wgfabric.api;
 
 import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.TextEnum;
 
 /**
  * The reason for which a command was rejected. A rejected command changes nothing except the audit log.
@@ -19,62 +20,60 @@ public record CommandRejection(Reason reason, Message detail) {
     }
 
     /** The machine-readable rejection reasons. Each {@link #slug} is stable, so clients can depend on it. */
-    public enum Reason {
-        NOT_BOOTSTRAPPED("not-bootstrapped", Category.UNAVAILABLE),
-        ALREADY_BOOTSTRAPPED("already-bootstrapped", Category.CONFLICT),
-        REQUEST_ID_REUSED("request-id-reused", Category.CONFLICT),
-        INVALID("invalid", Category.INVALID),
-        TOKEN_UNKNOWN("token-unknown", Category.DENIED),
-        TOKEN_EXPIRED("token-expired", Category.DENIED),
-        TOKEN_NOT_YET_VALID("token-not-yet-valid", Category.DENIED),
-        TOKEN_REVOKED("token-revoked", Category.DENIED),
-        TOKEN_USED_UP("token-used-up", Category.DENIED),
-        TOKEN_WRONG_ROLE("token-wrong-role", Category.DENIED),
-        TOKEN_WRONG_CLUSTER("token-wrong-cluster", Category.DENIED),
-        TOKEN_MALFORMED("token-malformed", Category.DENIED),
-        TOKEN_EXISTS("token-exists", Category.CONFLICT),
-        NAME_TAKEN("name-taken", Category.CONFLICT),
-        KEY_TAKEN("key-taken", Category.CONFLICT),
-        ADDRESS_TAKEN("address-taken", Category.CONFLICT),
-        POOL_EXHAUSTED("pool-exhausted", Category.EXHAUSTED),
-        LIMIT_REACHED("limit-reached", Category.EXHAUSTED),
-        NODE_UNKNOWN("node-unknown", Category.NOT_FOUND),
-        NODE_EXISTS("node-exists", Category.CONFLICT),
-        NODE_WRONG_STATE("node-wrong-state", Category.CONFLICT),
-        LAST_MANAGER("last-manager", Category.CONFLICT),
-        QUORUM_AT_RISK("quorum-at-risk", Category.CONFLICT),
-        ROTATION_WRONG_PHASE("rotation-wrong-phase", Category.CONFLICT),
+    public enum Reason implements TextEnum {
+        NOT_BOOTSTRAPPED(Category.UNAVAILABLE),
+        ALREADY_BOOTSTRAPPED(Category.CONFLICT),
+        REQUEST_ID_REUSED(Category.CONFLICT),
+        INVALID(Category.INVALID),
+        TOKEN_UNKNOWN(Category.DENIED),
+        TOKEN_EXPIRED(Category.DENIED),
+        TOKEN_NOT_YET_VALID(Category.DENIED),
+        TOKEN_REVOKED(Category.DENIED),
+        TOKEN_USED_UP(Category.DENIED),
+        TOKEN_WRONG_ROLE(Category.DENIED),
+        TOKEN_WRONG_CLUSTER(Category.DENIED),
+        TOKEN_MALFORMED(Category.DENIED),
+        TOKEN_EXISTS(Category.CONFLICT),
+        NAME_TAKEN(Category.CONFLICT),
+        KEY_TAKEN(Category.CONFLICT),
+        ADDRESS_TAKEN(Category.CONFLICT),
+        POOL_EXHAUSTED(Category.EXHAUSTED),
+        LIMIT_REACHED(Category.EXHAUSTED),
+        NODE_UNKNOWN(Category.NOT_FOUND),
+        NODE_EXISTS(Category.CONFLICT),
+        NODE_WRONG_STATE(Category.CONFLICT),
+        LAST_MANAGER(Category.CONFLICT),
+        QUORUM_AT_RISK(Category.CONFLICT),
+        ROTATION_WRONG_PHASE(Category.CONFLICT),
         /** A manager runs an outdated software version. Upgrade it to support the command or join the cluster. */
-        LEVEL_TOO_LOW("level-too-low", Category.CONFLICT),
+        LEVEL_TOO_LOW(Category.CONFLICT),
         /**
          * The command conflicts with a concurrent change to the cluster's encryption keys. A change to the set of
          * managers during a key rotation has the same effect. Retry with a new command.
          */
-        SEALING_OUTDATED("sealing-outdated", Category.CONFLICT),
+        SEALING_OUTDATED(Category.CONFLICT),
         /** The IP address to release is neither reserved nor in cooldown, or the pool does not exist. */
-        ADDRESS_UNKNOWN("address-unknown", Category.NOT_FOUND),
+        ADDRESS_UNKNOWN(Category.NOT_FOUND),
         /**
          * The command does not match the current signing keys. The keys changed after the command was created, or a
          * rotation is in progress. Check the keys, then retry.
          */
-        SIGNING_KEY_OUTDATED("signing-key-outdated", Category.CONFLICT),
-        OPERATOR_UNKNOWN("operator-unknown", Category.NOT_FOUND),
+        SIGNING_KEY_OUTDATED(Category.CONFLICT),
+        OPERATOR_UNKNOWN(Category.NOT_FOUND),
         /** An API account with this ID or name already exists. */
-        OPERATOR_EXISTS("operator-exists", Category.CONFLICT),
-        LAST_ADMIN("last-admin", Category.CONFLICT),
-        NOT_ALLOWED("not-allowed", Category.DENIED),
-        TOO_MANY_REQUESTS("too-many-requests", Category.UNAVAILABLE);
+        OPERATOR_EXISTS(Category.CONFLICT),
+        LAST_ADMIN(Category.CONFLICT),
+        NOT_ALLOWED(Category.DENIED),
+        TOO_MANY_REQUESTS(Category.UNAVAILABLE);
 
-        private final String slug;
         private final Category category;
 
-        Reason(String slug, Category category) {
-            this.slug = slug;
+        Reason(Category category) {
             this.category = category;
         }
 
         public String slug() {
-            return slug;
+            return text();
         }
 
         public Category category() {

@@ -202,7 +202,7 @@ final class PeerCommand {
                                 ? "-"
                                 : String.format(Locale.ROOT, "%.1fms", peer.roundTripMillis())));
                 if (wide) {
-                    String slot = peer.slot().name().toLowerCase(Locale.ROOT);
+                    String slot = peer.slot().text();
                     row.addAll(List.of(peer.node(), peer.role().text(), slot, join(peer.addresses(), ",")));
                 }
                 table.row(row);

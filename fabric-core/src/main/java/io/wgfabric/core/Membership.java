@@ -86,7 +86,8 @@ public interface Membership {
      * Permanently removes a node. Rejected with {@code LAST_MANAGER} for the last active manager, and with {@code
      * QUORUM_AT_RISK} if too few of the remaining managers are connected.
      *
-     * @param reason a note for the audit log, of at most {@value ClusterLimits#MAX_REASON_LENGTH} characters
+     * @param reason a note for the audit log, of at most {@value ClusterLimits#MAX_REASON_LENGTH} characters; empty
+     *     for the default
      * @param keepToken false to also revoke the node's join token, so that the node cannot join again
      */
     CompletionStage<Void> remove(Actor actor, RequestId request, NodeId node, String reason, boolean keepToken);

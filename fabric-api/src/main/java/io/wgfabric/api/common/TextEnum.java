@@ -2,7 +2,7 @@ package io.wgfabric.api.common;
 
 import java.util.Locale;
 
-/** An enum whose constants have a text form for the REST API, the CLI and metrics. */
+/** An enum whose constants have a text form for JSON, the CLI and metrics. */
 public interface TextEnum {
     /** Returns the name of the constant, as {@link Enum#name} does. */
     String name();

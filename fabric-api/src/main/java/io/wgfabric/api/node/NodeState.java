@@ -1,7 +1,9 @@
 package io.wgfabric.api.node;
 
+import io.wgfabric.api.common.TextEnum;
+
 /** The lifecycle state of a node, regardless of whether it is online. */
-public enum NodeState {
+public enum NodeState implements TextEnum {
     ACTIVE,
     /** The node has joined and awaits an operator's approval. It is in no netmap and receives none. */
     PENDING,

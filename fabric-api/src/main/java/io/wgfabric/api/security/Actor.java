@@ -1,6 +1,7 @@
 package io.wgfabric.api.security;
 
 import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.TextEnum;
 import io.wgfabric.api.internal.state.IdentityProvider;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
@@ -72,7 +73,7 @@ public record Actor(
     }
 
     /** The type of principal that submits a command. */
-    public enum Kind {
+    public enum Kind implements TextEnum {
         /** The cluster itself, for commands that the leader submits automatically. */
         SYSTEM,
         OPERATOR,

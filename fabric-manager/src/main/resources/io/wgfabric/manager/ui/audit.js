@@ -22,7 +22,7 @@ export function auditTable(caption, matches, emptyText) {
     matches.map(({ entry, actorName, subjectName, rejected }) => [
       twoLines(entry.action, rejected && el("span", { class: "status rejected" }, entry.outcome === "accepted" ? "rejected" : entry.outcome)),
       el("span", { title: `Entry ${entry.number}, revision ${entry.revision}` }, entry.time.slice(0, 19).replace("T", " ")),
-      twoLines(named(entry.actor.id, actorName), entry.actor.kind.toLowerCase() + (entry.actor.remoteAddress ? ` from ${entry.actor.remoteAddress}` : "")),
+      twoLines(named(entry.actor.id, actorName), entry.actor.kind + (entry.actor.remoteAddress ? ` from ${entry.actor.remoteAddress}` : "")),
       named(entry.subject, subjectName),
       entry.detail]),
     emptyText, { sortable: false }));

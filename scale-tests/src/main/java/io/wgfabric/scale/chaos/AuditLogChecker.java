@@ -169,7 +169,7 @@ final class AuditLogChecker {
     private synchronized int compare(List<ExpectedAuditEntry> expectations) {
         int missing = 0;
         for (ExpectedAuditEntry expected : expectations) {
-            String kind = expected.request().startsWith("join:") ? "TOKEN" : "OPERATOR";
+            String kind = expected.request().startsWith("join:") ? "token" : "operator";
             String actual = outcomes.get(kind + "/" + expected.request());
             if (actual == null && gaps == 0) {
                 missing++;

@@ -40,7 +40,7 @@ final class ConnectionStatusTest extends NamespaceTestBase {
         NamespaceTestHost host = addHost("hotel");
         host.nft(BLOCK_UDP);
         hotel = cluster.addPeer(host);
-        await("the TLS relays", () -> hotel.relayTransports().equals(Set.of("TLS")));
+        await("the TLS relays", () -> hotel.relayTransports().equals(Set.of("tls")));
     }
 
     private static JsonNode entry(JsonNode list, FabricNode peer) {
@@ -99,7 +99,7 @@ final class ConnectionStatusTest extends NamespaceTestBase {
     @Test
     @Order(1)
     void statusLeavesIdlePairsAlone() {
-        assertEquals("IDLE", localPath(a, b));
+        assertEquals("idle", localPath(a, b));
         assertContains(a.run("wg", "show", FabricNode.INTERFACE, "transfer").out(), b.publicKey() + "\t0\t0");
         awaitReported(a, b, "idle");
     }
@@ -116,18 +116,18 @@ final class ConnectionStatusTest extends NamespaceTestBase {
             JsonNode probe = call(manager, "POST", "/v1/nodes/a/probe", new ProbeMessages.ProbeRequest("b"));
             assertTrue(probe.path("reachable").asBoolean(), manager + ": " + probe);
         }
-        assertEquals("DIRECT", localPath(a, b));
+        assertEquals("direct", localPath(a, b));
 
         awaitReported(a, b, "idle");
-        assertEquals("IDLE", localPath(a, b));
+        assertEquals("idle", localPath(a, b));
     }
 
     @Test
     @Order(3)
     void blockedUdpShowsAsRelayedOverTls() {
         JsonNode peer = entry(hotel.runCliJson("peer", "status", "--probe").path("peers"), a);
-        assertEquals("RELAYED", peer.path("path").asString());
-        assertEquals("TLS", peer.path("transport").asString());
+        assertEquals("relayed", peer.path("path").asString());
+        assertEquals("tls", peer.path("transport").asString());
         assertTrue(cluster.node(peer.path("via").asString()).isManager());
         assertContains(
                 doctor(cluster.manager(), "hotel", "a"), "hotel reaches a through the relay", "over TLS", "over UDP");
@@ -155,7 +155,7 @@ final class ConnectionStatusTest extends NamespaceTestBase {
         hotel.host().powerOff();
         await(
                 "the path to fail",
-                () -> !a.reaches(hotel.v4()) && localPath(a, hotel).equals("UNREACHABLE"));
+                () -> !a.reaches(hotel.v4()) && localPath(a, hotel).equals("unreachable"));
         awaitReported(a, hotel, "unreachable");
         awaitStatus(hotel, "offline", "no heartbeat");
         awaitStatus(a, "online", "");

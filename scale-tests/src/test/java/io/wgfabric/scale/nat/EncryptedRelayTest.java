@@ -51,7 +51,7 @@ final class EncryptedRelayTest extends NamespaceTestBase {
         await(
                 "the TLS relays",
                 () -> Stream.of(noUdp, proxied)
-                        .allMatch(peer -> peer.relayTransports().equals(Set.of("TLS"))));
+                        .allMatch(peer -> peer.relayTransports().equals(Set.of("tls"))));
     }
 
     @Test
@@ -182,7 +182,7 @@ final class EncryptedRelayTest extends NamespaceTestBase {
                 .and(noUdp.startPing(symmetric1.v4(), PING_INTERVAL))
                 .measureDuring(() -> {
                     noUdp.host().nft("delete table inet lab-no-udp");
-                    await("UDP to be used again", () -> noUdp.relayTransports().equals(Set.of("UDP")));
+                    await("UDP to be used again", () -> noUdp.relayTransports().equals(Set.of("udp")));
                     await("the direct paths", () -> noUdp.isDirect(open) && noUdp.isDirect(symmetric1));
                 });
 
@@ -213,7 +213,7 @@ final class EncryptedRelayTest extends NamespaceTestBase {
             await(
                     "the relay to be used again",
                     () -> Stream.of(symmetric1, symmetric2, proxied)
-                            .noneMatch(peer -> peer.relayTransports().contains("NONE")));
+                            .noneMatch(peer -> peer.relayTransports().contains("none")));
         }
     }
 }

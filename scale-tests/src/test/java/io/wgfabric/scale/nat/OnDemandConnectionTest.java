@@ -255,7 +255,7 @@ final class OnDemandConnectionTest extends NamespaceTestBase {
         List<FabricNode> direct = List.of(a, b, home, office, newcomer, firewalled);
         await(
                 "the peers to notice",
-                () -> direct.stream().allMatch(peer -> peer.relayTransports().equals(Set.of("NONE"))));
+                () -> direct.stream().allMatch(peer -> peer.relayTransports().equals(Set.of("none"))));
         wake("the loss of all managers", allPairs(direct, false));
         awaitActive(direct);
         awaitIdle();

@@ -95,6 +95,6 @@ final class UserspaceNatGridTest extends UserspaceTestBase {
     }
 
     private static void awaitRelay(Site site, FabricNode node) {
-        await(node + " to reach its relay", () -> node.relayTransports().equals(Set.of(site.hasUdp() ? "UDP" : "TLS")));
+        await(node + " to reach its relay", () -> node.relayTransports().equals(Set.of(site.hasUdp() ? "udp" : "tls")));
     }
 }

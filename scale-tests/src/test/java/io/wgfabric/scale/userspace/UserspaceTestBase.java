@@ -84,7 +84,7 @@ abstract class UserspaceTestBase extends NamespaceTestBase {
                         .sendWithRetry("GET", "/v1/nodes/" + node, null)
                         .path("id")
                         .asString());
-        return phase.name().equals(from.activeConnections().get(id));
+        return phase.text().equals(from.activeConnections().get(id));
     }
 
     /** Sends numbered datagrams in both directions of each pair during an action, and asserts that all arrive. */

@@ -264,7 +264,7 @@ public final class FabricNode {
                         .anyMatch(line -> line.startsWith(linePrefix) && !line.startsWith(linePrefix + "127."));
     }
 
-    /** Returns the phase of each on-demand connection that is not idle, such as {@code DIRECT}, by the peer's node ID. */
+    /** Returns the phase of each on-demand connection that is not idle, such as {@code direct}, by the peer's node ID. */
     public Map<String, String> activeConnections() {
         return pathReport()
                 .path("connections")
@@ -274,7 +274,7 @@ public final class FabricNode {
                         entry -> entry.path("phase").asString()));
     }
 
-    /** Returns the transports of this node's relay sessions: {@code UDP}, {@code TLS} or {@code NONE}. */
+    /** Returns the transports of this node's relay sessions: {@code udp}, {@code tls} or {@code none}. */
     public Set<String> relayTransports() {
         return pathReport()
                 .path("relays")

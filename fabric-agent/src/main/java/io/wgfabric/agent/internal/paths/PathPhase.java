@@ -1,7 +1,9 @@
 package io.wgfabric.agent.internal.paths;
 
+import io.wgfabric.api.common.TextEnum;
+
 /** The phase of the connection to a peer. */
-public enum PathPhase {
+public enum PathPhase implements TextEnum {
     /** No traffic. Nothing is sent, and WireGuard's endpoint for the peer is the agent. */
     IDLE,
     /** The agent holds WireGuard's packets while it looks for a path. */

@@ -1,6 +1,7 @@
 package io.wgfabric.agent.internal.relay;
 
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.TextEnum;
 import io.wgfabric.api.net.Endpoint;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -12,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record RelayStatus(
         NodeId node, Transport transport, @Nullable Endpoint reflexive) {
-    public enum Transport {
+    public enum Transport implements TextEnum {
         /** The relay is not reachable. */
         NONE,
         UDP,

@@ -4,6 +4,7 @@ import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.TextEnum;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.net.Address;
@@ -36,7 +37,7 @@ public record Node(
         NameOrigin nameOrigin) {
 
     /** Identifies who chose a node's name. */
-    public enum NameOrigin {
+    public enum NameOrigin implements TextEnum {
         /** The node chose the name when it joined, or the name was derived from an imported file. */
         NODE,
         /** An operator assigned or approved the name, or the node is a manager. */

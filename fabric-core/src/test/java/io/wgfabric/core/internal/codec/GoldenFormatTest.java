@@ -213,11 +213,15 @@ class GoldenFormatTest {
     void rejectionReasonNamesAreStable() {
         byte[] encoded = Json.mapper()
                 .writeValueAsBytes(Arrays.stream(CommandRejection.Reason.values())
-                        .map(Enum::name)
+                        .map(CommandRejection.Reason::text)
                         .toList());
         String[] pinned = Json.mapper().readValue(GoldenFiles.read("names/reasons", encoded), String[].class);
         for (String name : pinned) {
-            assertEquals(name, CommandRejection.Reason.valueOf(name).name());
+            assertEquals(
+                    name,
+                    Json.mapper()
+                            .convertValue(name, CommandRejection.Reason.class)
+                            .text());
         }
         assertFalse(pinned.length < 24);
     }

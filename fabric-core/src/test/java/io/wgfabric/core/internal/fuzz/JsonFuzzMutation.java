@@ -146,7 +146,7 @@ final class JsonFuzzMutation implements FuzzMutation {
 
     private static void addUnknownField(Random random, JsonLocation location) {
         if (location.parent() instanceof ObjectNode object) {
-            String[] names = {"admin", "role", "type", "@class", "__proto__", "", "access", "uses", "node"};
+            String[] names = {"admin", "role", "type", "@class", "__proto__", "", "uses", "node"};
             object.set(names[random.nextInt(names.length)], location.get().deepCopy());
         }
     }

@@ -146,13 +146,6 @@ class NameGuardTest {
                         new Command.SetDnsUpstream(new DnsUpstream(text, List.of(Endpoint.parse("192.0.2.9:53")))))
                 .forEach(command -> assertRejected(Reason.INVALID, command));
         assertImportRenames(name);
-        assertImportRenames(name);
-        assertImportRenames(name);
-        assertImportRenames(name);
-        assertImportRenames(name);
-        assertImportRenames(name);
-        assertImportRenames(name);
-        assertImportRenames(name);
         machine.commit(join(guests, 2, new NodeName(text + "-1")));
     }
 

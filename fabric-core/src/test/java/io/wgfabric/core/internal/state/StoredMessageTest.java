@@ -43,6 +43,17 @@ class StoredMessageTest {
     }
 
     @Test
+    void removalReasonIsStoredAsItsCode() {
+        machine.join(machine.token(1, NodeRole.PEER, 1), 1).orThrow();
+        machine.commit(new Command.RemoveNode(NodeId.of(1), MessageCode.EPHEMERAL_NODE_OFFLINE.with(60)));
+
+        String snapshot = new String(StateCodec.encode(machine.state), StandardCharsets.UTF_8);
+
+        assertTrue(snapshot.contains("[\"ephemeral-node-offline\",\"60\"]"), snapshot);
+        assertFalse(snapshot.contains("offline for"), snapshot);
+    }
+
+    @Test
     void bothCodecsKeepNestedMessagesApartFromText() {
         Message message = MessageCode.POOL_IN_USE.with("[\"%s\"]", MessageCode.POOL_USED_BY_HUB.with("m1"));
 

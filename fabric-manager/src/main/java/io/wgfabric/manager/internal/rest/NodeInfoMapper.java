@@ -122,7 +122,7 @@ final class NodeInfoMapper {
     }
 
     private static String describeActor(Actor actor) {
-        return actor.kind().name().toLowerCase(Locale.ROOT) + " " + actor.label();
+        return actor.kind().text() + " " + actor.label();
     }
 
     static String status(Node node, NodePresenceTracker presence) {

@@ -121,7 +121,7 @@ class MaliciousNodeTest extends ManagerTestBase {
 
         TestManager.JoinedNode second = manager.join("second");
         manager.submit(new Command.RotateNodeKey(second.id()));
-        Map<String, Object> publish = Map.of("slot", "SPARE", "key", victimKeys.main());
+        Map<String, Object> publish = Map.of("slot", "spare", "key", victimKeys.main());
         TestResponse published = manager.clientFor(second).send("POST", "/v1/nodes/" + second.id() + "/keys", publish);
         assertProblem("key-taken", published);
         Set<PublicKey> keys = new HashSet<>();

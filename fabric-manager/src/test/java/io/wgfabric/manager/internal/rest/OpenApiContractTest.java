@@ -29,7 +29,7 @@ import tools.jackson.databind.node.ObjectNode;
 /** Tests the OpenAPI document and the guarantees that it makes for all routes. */
 class OpenApiContractTest extends ManagerTestBase {
     private static final Pattern AGENT_ROUTES = Pattern.compile(
-            "\\w+ /v1/(join|heartbeat|probe-results|nodes/\\{id}/(keys|reach|ipv6|certificate|preshared-keys))");
+            "\\w+ /v1/(join|heartbeat|probe-results|nodes/\\{id}/(keys|endpoints|ipv6|certificate|preshared-keys))");
 
     private OpenApiValidator openApi;
 
@@ -131,7 +131,7 @@ class OpenApiContractTest extends ManagerTestBase {
         TestResponse response =
                 new TestResponse(200, body, "application/json", "", "", false, HttpClient.Version.HTTP_2);
         assertEquals(
-                List.of("body.name", "body.operator", "body.access", "body.ends", "body.colour"),
+                List.of("body.name", "body.operator", "body.role", "body.expires", "body.colour"),
                 openApi.validate("GET /v1/session", response).stream()
                         .map(violation -> violation.substring(0, violation.indexOf(' ')))
                         .toList());

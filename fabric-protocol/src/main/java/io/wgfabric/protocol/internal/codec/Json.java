@@ -2,9 +2,11 @@ package io.wgfabric.protocol.internal.codec;
 
 import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonValue;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.TextEnum;
 import tools.jackson.core.JsonGenerator;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
@@ -63,8 +65,15 @@ public final class Json {
                 .disable(DeserializationFeature.ACCEPT_FLOAT_AS_INT)
                 .withCoercionConfigDefaults(
                         config -> config.setCoercion(CoercionInputShape.EmptyString, CoercionAction.Fail))
+                .addMixIn(TextEnum.class, TextEnumMixin.class)
                 .addModule(valueTypesModule())
                 .build();
+    }
+
+    /** Gives an enum constant the same spelling in stored, signed and REST formats. */
+    interface TextEnumMixin {
+        @JsonValue
+        String text();
     }
 
     private static SimpleModule valueTypesModule() {

@@ -2,6 +2,7 @@ package io.wgfabric.protocol.internal.codec;
 
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.TextEnum;
 import io.wgfabric.protocol.internal.codec.JsonRecordCodec.StringFormat;
 import java.lang.reflect.Array;
 import java.lang.reflect.Constructor;
@@ -14,6 +15,7 @@ import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -245,25 +247,28 @@ abstract class JsonTypeAdapter {
 
     private static final class EnumAdapter extends JsonTypeAdapter {
         private final Object[] constants;
+        private final List<String> texts;
 
         EnumAdapter(Object[] constants) {
             this.constants = constants;
+            texts = Arrays.stream(constants)
+                    .map(constant -> constant instanceof TextEnum named ? named.text() : constant.toString())
+                    .toList();
         }
 
         @Override
         Object read(JsonParser in) {
             require(in, in.currentToken() == JsonToken.VALUE_STRING, "expected a string");
-            for (Object constant : constants) {
-                if (constant.toString().equals(in.getString())) {
-                    return constant;
-                }
+            int index = texts.indexOf(in.getString());
+            if (index < 0) {
+                throw new StreamReadException(in, "unknown enum constant " + in.getString());
             }
-            throw new StreamReadException(in, "unknown enum constant " + in.getString());
+            return constants[index];
         }
 
         @Override
         void write(JsonGenerator out, Object value) {
-            out.writeString(value.toString());
+            out.writeString(texts.get(Arrays.asList(constants).indexOf(value)));
         }
     }
 

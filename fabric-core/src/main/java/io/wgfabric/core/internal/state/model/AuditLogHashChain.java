@@ -97,7 +97,7 @@ public record AuditLogHashChain(TreePMap<Long, AuditEntry> entries, long count, 
                 Long.toString(number),
                 entry.revision().toString(),
                 entry.time().toString(),
-                entry.actor().kind().name(),
+                entry.actor().kind().text(),
                 entry.actor().id(),
                 entry.actor().remoteAddress(),
                 entry.requestId().text(),
@@ -109,7 +109,7 @@ public record AuditLogHashChain(TreePMap<Long, AuditEntry> entries, long count, 
         Actor.User user = entry.actor().user();
         if (user != null) {
             fields.addAll(List.of(
-                    user.issuer(), user.subject(), user.name(), user.role().name()));
+                    user.issuer(), user.subject(), user.name(), user.role().text()));
         }
         List<byte[]> parts = new ArrayList<>();
         parts.add(previousHash.toArray());

@@ -87,7 +87,7 @@ final class JsonSchemaGenerator {
 
     private ObjectNode define(Class<?> type) {
         if (type.isEnum()) {
-            return describedEnum(SchemaNames.of(type), type, true);
+            return describedEnum(SchemaNames.of(type), type);
         }
         return ScalarSchemas.valueType(type)
                 .map(schema -> schema.put("description", javadoc.describe(type)))
@@ -141,20 +141,14 @@ final class JsonSchemaGenerator {
                     ? ofType("object").set("additionalProperties", ofProperty(arguments[1]))
                     : of(container);
         }
-        Class<?> plain = (Class<?>) type.getType();
-        if (TextEnum.class.isAssignableFrom(plain)) {
-            // Stored records hold the enum itself, which is serialized by name.
-            String name = "Stored" + SchemaNames.of(plain);
-            return component(name, plain, () -> describedEnum(name, plain, false));
-        }
-        return of(plain);
+        return of((Class<?>) type.getType());
     }
 
-    private ObjectNode describedEnum(String name, Class<?> type, boolean preferText) {
+    private ObjectNode describedEnum(String name, Class<?> type) {
         List<String> values = new ArrayList<>();
         StringBuilder description = new StringBuilder(javadoc.describe(type)).append('\n');
         for (Enum<?> constant : (Enum<?>[]) type.getEnumConstants()) {
-            String value = preferText && constant instanceof TextEnum text ? text.text() : constant.name();
+            String value = ((TextEnum) constant).text();
             values.add(value);
             String meaning = javadoc.describe(constant);
             if (!meaning.isEmpty()) {
