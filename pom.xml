@@ -46,6 +46,7 @@
     <module>fabric-peer</module>
     <module>fabric-cli</module>
     <module>simulation</module>
+    <module>fabric-lab</module>
     <module>examples</module>
     <module>scale-tests</module>
   </modules>
@@ -192,6 +193,11 @@
       <dependency>
         <groupId>io.wgfabric</groupId>
         <artifactId>simulation</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.wgfabric</groupId>
+        <artifactId>fabric-lab</artifactId>
         <version>${project.version}</version>
       </dependency>
 

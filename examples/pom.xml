@@ -58,6 +58,12 @@
       <artifactId>simulation</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- Runs the nodes of test clusters in network namespaces. -->
+    <dependency>
+      <groupId>io.wgfabric</groupId>
+      <artifactId>fabric-cli</artifactId>
+      <scope>test</scope>
+    </dependency>
     <dependency>
       <groupId>io.wgfabric</groupId>
       <artifactId>fabric-peer</artifactId>

@@ -23,26 +23,32 @@
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-jdk14</artifactId>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.wgfabric</groupId>
-      <artifactId>simulation</artifactId>
+      <artifactId>fabric-lab</artifactId>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.etcd</groupId>
       <artifactId>jetcd-core</artifactId>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.eclipse.jetty.http2</groupId>
       <artifactId>jetty-http2-client</artifactId>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.eclipse.jetty</groupId>
       <artifactId>jetty-alpn-java-client</artifactId>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.hdrhistogram</groupId>
       <artifactId>HdrHistogram</artifactId>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.commonmark</groupId>
@@ -97,6 +103,7 @@
                 </goals>
                 <configuration>
                   <skip>false</skip>
+                  <classpathScope>test</classpathScope>
                   <commandlineArgs>${bench.options} -classpath %classpath io.wgfabric.scale.bench.${bench}</commandlineArgs>
                   <environmentVariables>
                     <TESTCONTAINERS_RYUK_DISABLED>true</TESTCONTAINERS_RYUK_DISABLED>

@@ -11,7 +11,7 @@
 
   <artifactId>simulation</artifactId>
   <name>WireGuard Fabric Test Kit</name>
-  <description>The test kit: history checker, test clusters in network namespaces or containers, and the fabric lab command.</description>
+  <description>Test clusters in containers or network namespaces.</description>
 
   <properties>
     <module.name>io.wgfabric.simulation</module.name>
@@ -20,12 +20,7 @@
   <dependencies>
     <dependency>
       <groupId>io.wgfabric</groupId>
-      <artifactId>fabric-cli</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.slf4j</groupId>
-      <artifactId>slf4j-jdk14</artifactId>
-      <optional>true</optional>
+      <artifactId>fabric-protocol</artifactId>
     </dependency>
     <dependency>
       <groupId>org.testcontainers</groupId>
@@ -35,50 +30,5 @@
       <groupId>org.opentest4j</groupId>
       <artifactId>opentest4j</artifactId>
     </dependency>
-    <dependency>
-      <groupId>com.tngtech.archunit</groupId>
-      <artifactId>archunit</artifactId>
-      <scope>test</scope>
-    </dependency>
   </dependencies>
-
-  <build>
-    <plugins>
-      <!-- Collects all jars that the launcher needs in one directory. -->
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-dependency-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>libraries</id>
-            <phase>package</phase>
-            <goals>
-              <goal>copy-dependencies</goal>
-            </goals>
-            <configuration>
-              <includeScope>runtime</includeScope>
-              <outputDirectory>${project.build.directory}/dist/lib</outputDirectory>
-            </configuration>
-          </execution>
-          <execution>
-            <id>project-jar</id>
-            <phase>package</phase>
-            <goals>
-              <goal>copy</goal>
-            </goals>
-            <configuration>
-              <artifactItems>
-                <artifactItem>
-                  <groupId>${project.groupId}</groupId>
-                  <artifactId>${project.artifactId}</artifactId>
-                  <version>${project.version}</version>
-                </artifactItem>
-              </artifactItems>
-              <outputDirectory>${project.build.directory}/dist/lib</outputDirectory>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-    </plugins>
-  </build>
 </project>

@@ -3,12 +3,12 @@ package io.wgfabric.examples;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.simulation.cluster.FabricCluster;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.cluster.JoinToken;
-import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.ContinuousPing;
-import io.wgfabric.simulation.machine.PingStats;
+import io.wgfabric.simulation.PingStats;
+import io.wgfabric.simulation.internal.cluster.ClusterDriver;
+import io.wgfabric.simulation.internal.cluster.JoinToken;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.Await;
+import io.wgfabric.simulation.internal.machine.ContinuousPing;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -25,11 +25,11 @@ class EmbeddedRelayTest {
     @ParameterizedTest
     @ValueSource(classes = {JavalinExample.class, SpringBootExample.class})
     void boxWithoutUdpIsReachableWithoutLoss(Class<?> application) {
-        try (FabricCluster shop = ExampleApplicationDriver.start(
-                FabricCluster.of(1, 0).withRoutedNetwork(), application, self -> List.of())) {
+        try (ClusterDriver shop = ExampleApplicationDriver.start(
+                ClusterDriver.of(1, 0).withRoutedNetwork(), application, self -> List.of())) {
             JoinToken token = new JoinToken("acme", ExampleApplicationDriver.sell(shop.manager(), "acme", "first", 2));
-            FabricNode open = shop.addPeer(token, List.of());
-            FabricNode blocked = shop.createNode(NodeRole.PEER);
+            NodeDriver open = shop.addPeer(token, List.of());
+            NodeDriver blocked = shop.createNode(NodeRole.PEER);
             blocked.host().nft("""
                     table inet lab-no-udp {
                         chain out { type filter hook postrouting priority filter; oifname "eth0" meta l4proto udp drop; }

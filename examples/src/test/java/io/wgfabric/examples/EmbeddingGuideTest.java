@@ -5,9 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.protocol.internal.BuildVersion;
-import io.wgfabric.simulation.cluster.FabricCluster;
-import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
-import io.wgfabric.simulation.machine.ExternalCommandRunner;
+import io.wgfabric.simulation.FabricCluster;
+import io.wgfabric.simulation.internal.cluster.ClusterDriver;
+import io.wgfabric.simulation.internal.cluster.JavaCommandLineBuilder;
+import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -111,14 +112,14 @@ class EmbeddingGuideTest {
     @Tag("host")
     void tutorialProgramAdmitsAPeerDespiteIdleConnections(@TempDir Path directory) throws IOException {
         Path source = Files.writeString(directory.resolve("Shop.java"), onlyBlock(EMBED_TUTORIAL, "java"));
-        var cluster = FabricCluster.of(1, 0)
+        var cluster = ClusterDriver.of(1, 0)
                 .withEngine(FabricCluster.Engine.PROCESS)
                 .withEmbeddedApp(
                         JOIN_COMMAND,
                         (self, members) -> ExternalCommandRunner.args(
                                 List.of("env", "-C", directory.toString(), "SECRET=" + "0123456789abcdef".repeat(2)),
                                 java(source.toString(), self.address().toString())));
-        try (FabricCluster shop = cluster.start()) {
+        try (ClusterDriver shop = cluster.start()) {
             String output = shop.manager().machine().output();
             String token =
                     findAll(Pattern.compile(JOIN_COMMAND + "(.*)"), output).get(0);

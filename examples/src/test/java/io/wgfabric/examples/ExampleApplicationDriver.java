@@ -2,11 +2,11 @@ package io.wgfabric.examples;
 
 import io.wgfabric.api.net.Address;
 import io.wgfabric.protocol.internal.codec.Json;
-import io.wgfabric.simulation.cluster.FabricCluster;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
-import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.ExternalCommandRunner;
+import io.wgfabric.simulation.internal.cluster.ClusterDriver;
+import io.wgfabric.simulation.internal.cluster.JavaCommandLineBuilder;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.Await;
+import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -20,8 +20,8 @@ final class ExampleApplicationDriver {
     private ExampleApplicationDriver() {}
 
     /** Starts a cluster of the example shop application, with extra environment variables for each host. */
-    static FabricCluster start(
-            FabricCluster.Builder plan, Class<?> application, Function<Address, List<String>> extraEnvironment) {
+    static ClusterDriver start(
+            ClusterDriver.Builder plan, Class<?> application, Function<Address, List<String>> extraEnvironment) {
         return plan.withEmbeddedApp("Shop is ready.", (self, members) -> {
                     String addresses = members.stream().map(Address::toString).collect(Collectors.joining(","));
                     return ExternalCommandRunner.args(
@@ -35,7 +35,7 @@ final class ExampleApplicationDriver {
                 .start();
     }
 
-    static ExternalCommandRunner.Result request(FabricNode member, String key, String method, String path) {
+    static ExternalCommandRunner.Result request(NodeDriver member, String key, String method, String path) {
         String header = CustomerProvisioningService.KEY_HEADER + ": " + key;
         String url = "https://" + member.apiAddress() + "/customers/" + path;
         return member.machine()
@@ -43,7 +43,7 @@ final class ExampleApplicationDriver {
     }
 
     /** Submits a purchase to the example shop. Retries, as a real client must during a Raft election. */
-    static String sell(FabricNode member, String customer, String order, int boxes) {
+    static String sell(NodeDriver member, String customer, String order, int boxes) {
         return Await.value(
                 member + " accepts the order",
                 () -> Optional.of(request(member, STAFF_KEY, "POST", customer + "/orders/" + order + "/" + boxes))
@@ -51,7 +51,7 @@ final class ExampleApplicationDriver {
                         .map(ExternalCommandRunner.Result::out));
     }
 
-    static JsonNode boxes(FabricNode member, String customer) {
+    static JsonNode boxes(NodeDriver member, String customer) {
         return Json.mapper()
                 .readTree(request(member, STAFF_KEY, "GET", customer + "/boxes").out());
     }

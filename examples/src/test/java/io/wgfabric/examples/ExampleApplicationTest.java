@@ -3,8 +3,9 @@ package io.wgfabric.examples;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.simulation.cluster.FabricCluster;
-import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.FabricCluster;
+import io.wgfabric.simulation.internal.cluster.ClusterDriver;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -15,14 +16,14 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the example applications on loopback. {@link ExampleEndToEndTest} tests them with real agents. */
 @Tag("host")
 class ExampleApplicationTest {
-    private static FabricCluster start(Class<?> application, int members) {
+    private static ClusterDriver start(Class<?> application, int members) {
         return ExampleApplicationDriver.start(
-                FabricCluster.of(members, 0).withEngine(FabricCluster.Engine.PROCESS),
+                ClusterDriver.of(members, 0).withEngine(FabricCluster.Engine.PROCESS),
                 application,
                 self -> List.of("SHOP_SELF=" + self, "SHOP_WITHOUT_HUB=1"));
     }
 
-    private static void assertSellsBox(FabricNode member, Path directory) throws IOException {
+    private static void assertSellsBox(NodeDriver member, Path directory) throws IOException {
         FakeJoiningPeer.join(directory, "box-1", ExampleApplicationDriver.sell(member, "acme", "4711", 1));
         assertEquals(
                 "box-1",
@@ -39,7 +40,7 @@ class ExampleApplicationTest {
 
     @Test
     void orderSurvivesCrashOfReceivingProcess(@TempDir Path directory) throws IOException {
-        try (FabricCluster shop = start(JavalinExample.class, 3)) {
+        try (ClusterDriver shop = start(JavalinExample.class, 3)) {
             String token = ExampleApplicationDriver.sell(shop.node("m1"), "acme", "4711", 1);
             shop.node("m1").kill();
             assertEquals(token, ExampleApplicationDriver.sell(shop.node("m2"), "acme", "4711", 1));
@@ -49,7 +50,7 @@ class ExampleApplicationTest {
 
     @Test
     void springShopSellsBoxAndSerializesAddressAsText(@TempDir Path directory) throws IOException {
-        try (FabricCluster shop = start(SpringBootExample.class, 1)) {
+        try (ClusterDriver shop = start(SpringBootExample.class, 1)) {
             assertSellsBox(shop.node("m1"), directory);
         }
     }

@@ -4,14 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.wgfabric.api.net.Address;
-import io.wgfabric.simulation.cluster.FabricCluster;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.cluster.JoinToken;
-import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.ContinuousPing;
-import io.wgfabric.simulation.machine.Durations;
-import io.wgfabric.simulation.machine.ParallelTaskRunner;
-import io.wgfabric.simulation.machine.PingStats;
+import io.wgfabric.simulation.PingStats;
+import io.wgfabric.simulation.internal.cluster.ClusterDriver;
+import io.wgfabric.simulation.internal.cluster.JoinToken;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.Await;
+import io.wgfabric.simulation.internal.machine.ContinuousPing;
+import io.wgfabric.simulation.internal.machine.Durations;
+import io.wgfabric.simulation.internal.machine.ParallelTaskRunner;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
@@ -27,28 +27,28 @@ class ExampleEndToEndTest {
     @ParameterizedTest
     @ValueSource(classes = {JavalinExample.class, SpringBootExample.class})
     void boxesJoinRotateKeysAndSurviveShopOutage(Class<?> application) {
-        try (FabricCluster shop = ExampleApplicationDriver.start(
-                FabricCluster.of(3, 0).withRoutedNetwork(), application, self -> List.of())) {
-            List<FabricNode> acme = join(shop, "acme");
-            List<FabricNode> globex = join(shop, "globex");
+        try (ClusterDriver shop = ExampleApplicationDriver.start(
+                ClusterDriver.of(3, 0).withRoutedNetwork(), application, self -> List.of())) {
+            List<NodeDriver> acme = join(shop, "acme");
+            List<NodeDriver> globex = join(shop, "globex");
             assertIsolated(acme, globex);
             assertIsolated(globex, acme);
             assertLosslessRotation(acme.get(0), acme.get(1), "with all three managers running");
-            for (FabricNode member : shop.managers()) {
+            for (NodeDriver member : shop.managers()) {
                 member.kill();
-                FabricNode other = shop.manager();
+                NodeDriver other = shop.manager();
                 Runnable order = () -> ExampleApplicationDriver.sell(other, "acme", "without-" + member, 1);
                 report("time to commit an order without " + member, Durations.measure(order));
                 assertConnected(globex);
                 String token = ExampleApplicationDriver.sell(other, "globex", "late-" + member, 1);
-                FabricNode lateBox = shop.addPeer(new JoinToken("late", token), List.of());
+                NodeDriver lateBox = shop.addPeer(new JoinToken("late", token), List.of());
                 Address target = globex.get(0).v4();
                 report(
                         "time until a new box reaches another box",
                         lateBox.machine().awaitPing(target));
                 member.restart();
             }
-            shop.managers().forEach(FabricNode::kill);
+            shop.managers().forEach(NodeDriver::kill);
             assertIsolated(acme, globex);
             report("time to restart all managers", Durations.measure(() -> shop.restart(shop.managers())));
             assertConnected(acme);
@@ -64,7 +64,7 @@ class ExampleEndToEndTest {
         System.out.println(label + ": " + measurement);
     }
 
-    private static List<FabricNode> join(FabricCluster shop, String customer) {
+    private static List<NodeDriver> join(ClusterDriver shop, String customer) {
         JoinToken token =
                 new JoinToken(customer, ExampleApplicationDriver.sell(shop.manager(), customer, customer, BOXES));
         return IntStream.range(0, BOXES)
@@ -72,9 +72,9 @@ class ExampleEndToEndTest {
                 .toList();
     }
 
-    private static void assertIsolated(List<FabricNode> tenantBoxes, List<FabricNode> foreignBoxes) {
+    private static void assertIsolated(List<NodeDriver> tenantBoxes, List<NodeDriver> foreignBoxes) {
         List<Address> foreignAddresses =
-                foreignBoxes.stream().map(FabricNode::v4).toList();
+                foreignBoxes.stream().map(NodeDriver::v4).toList();
         assertConnected(tenantBoxes);
         ParallelTaskRunner.map(tenantBoxes, box -> {
             assertEquals(Set.copyOf(foreignAddresses), box.machine().unreachable(foreignAddresses));
@@ -84,8 +84,8 @@ class ExampleEndToEndTest {
         });
     }
 
-    private static void assertConnected(List<FabricNode> tenantBoxes) {
-        List<Address> addresses = tenantBoxes.stream().map(FabricNode::v4).toList();
+    private static void assertConnected(List<NodeDriver> tenantBoxes) {
+        List<Address> addresses = tenantBoxes.stream().map(NodeDriver::v4).toList();
         ParallelTaskRunner.map(
                 tenantBoxes,
                 box -> Await.until(
@@ -93,7 +93,7 @@ class ExampleEndToEndTest {
                         () -> box.machine().unreachable(addresses).isEmpty()));
     }
 
-    private static void assertLosslessRotation(FabricNode box, FabricNode other, String phase) {
+    private static void assertLosslessRotation(NodeDriver box, NodeDriver other, String phase) {
         String oldKey = publicKey(box);
         PingStats count = new ContinuousPing(other.machine(), box.v4(), ContinuousPing.DEFAULT_INTERVAL)
                 .measureDuring(() -> {
@@ -104,7 +104,7 @@ class ExampleEndToEndTest {
         assertEquals(0, count.lost());
     }
 
-    private static String publicKey(FabricNode box) {
+    private static String publicKey(NodeDriver box) {
         return box.machine().runChecked("wg", "show", "wgf0", "public-key").out();
     }
 }

@@ -6,11 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.simulation.cluster.FabricCluster;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.ExternalCommandRunner;
-import io.wgfabric.simulation.netns.NamespaceTestHost;
+import io.wgfabric.simulation.internal.cluster.ClusterDriver;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.Await;
+import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
+import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -55,9 +55,9 @@ final class PeerTutorialTest {
         Files.writeString(
                 project.resolve("Orders.java"), codeBlocks(PAGE, "java").get(0));
         List<String> commands = codeBlocks(PAGE, "sh");
-        try (FabricCluster cluster = FabricCluster.of(1, 0).withRoutedNetwork().start()) {
+        try (ClusterDriver cluster = ClusterDriver.of(1, 0).withRoutedNetwork().start()) {
             startPostgres(cluster.addPeer(cluster.network().add("db-1", NodeRole.PEER, 1)));
-            FabricNode laptop = cluster.addPeer(cluster.network().add("laptop", NodeRole.PEER, 2));
+            NodeDriver laptop = cluster.addPeer(cluster.network().add("laptop", NodeRole.PEER, 2));
             NamespaceTestHost host = cluster.network().add("orders", NodeRole.PEER, 3);
 
             Process program = host.spawn(
@@ -83,7 +83,7 @@ final class PeerTutorialTest {
         assertTrue(host.run(as("postgres", connect)).err().contains("Permission denied"));
     }
 
-    private void startPostgres(FabricNode node) {
+    private void startPostgres(NodeDriver node) {
         var result = node.host().run(as("postgres", """
                 PATH=$(ls -d /usr/lib/postgresql/*/bin | tail -n 1):$PATH
                 initdb --no-sync --no-locale postgres
@@ -114,7 +114,7 @@ final class PeerTutorialTest {
                 class Example { public static void main(String[] args) throws Exception { %s } }
                 """.formatted(
                         codeBlocks(PAGE, "java").get(1)));
-        try (FabricCluster cluster = FabricCluster.of(1, 0).withRoutedNetwork().startEmpty()) {
+        try (ClusterDriver cluster = ClusterDriver.of(1, 0).withRoutedNetwork().startEmpty()) {
             var result = cluster.network()
                     .add("laptop", NodeRole.PEER, 1)
                     .run(as("nobody", "exec java -cp 'target/dependency/*' Example.java"));

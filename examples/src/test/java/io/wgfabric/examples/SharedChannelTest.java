@@ -15,7 +15,7 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.log.RaftRole;
 import io.wgfabric.manager.EmbeddedManager.Phase;
-import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.internal.machine.Await;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

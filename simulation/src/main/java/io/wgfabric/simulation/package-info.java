@@ -1,4 +1,4 @@
-/** A test kit that runs a cluster of real processes on one host, and the {@code fabric lab} demo built on it. */
+/** A test kit that runs a cluster of real processes. Start with {@link io.wgfabric.simulation.FabricCluster}. */
 @NullMarked
 package io.wgfabric.simulation;
 

@@ -8,8 +8,9 @@ import io.wgfabric.protocol.internal.crypto.NativeCryptoInstaller;
 import io.wgfabric.scale.report.LatencySeries;
 import io.wgfabric.scale.report.LoadTestReport;
 import io.wgfabric.scale.report.NodeTimelineEvent;
-import io.wgfabric.simulation.cluster.FabricCluster;
-import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.FabricCluster;
+import io.wgfabric.simulation.internal.cluster.ClusterDriver;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -63,7 +64,7 @@ final class AgentLoadTest {
     void agentsJoinAndReceiveUpdatesAcrossManagerCrashes() throws Exception {
         List<String> jvmOptions = List.of(
                 "-XX:+UseSerialGC", "-Xmx" + System.getProperty("fabric.heap", "256m"), "-XX:+ExitOnOutOfMemoryError");
-        try (FabricCluster cluster = FabricCluster.of(3, 0)
+        try (ClusterDriver cluster = ClusterDriver.of(3, 0)
                         .withEngine(FabricCluster.Engine.PROCESS)
                         .withJvmOptions(jvmOptions)
                         .start();
@@ -109,7 +110,7 @@ final class AgentLoadTest {
         }
     }
 
-    private CpuSample publishChanges(SimulatedAgentFleet fleet, FabricCluster cluster) throws IOException {
+    private CpuSample publishChanges(SimulatedAgentFleet fleet, ClusterDriver cluster) throws IOException {
         List<String> apis = cluster.apiAddresses();
         LatencySeries acknowledged = report.series("change: request to acknowledgment");
         LatencySeries propagation = report.series("change: request to delivery at each agent");
@@ -124,13 +125,13 @@ final class AgentLoadTest {
     }
 
     /** Returns the processes to measure. The managers come first. The last is this JVM, which simulates all agents. */
-    private static List<ProcessHandle> processes(FabricCluster cluster) {
+    private static List<ProcessHandle> processes(ClusterDriver cluster) {
         List<ProcessHandle> processes = new ArrayList<>(ResourceUsage.managerProcesses(cluster));
         processes.add(ProcessHandle.current());
         return processes;
     }
 
-    private void reportHeap(FabricCluster cluster, String phase) throws IOException {
+    private void reportHeap(ClusterDriver cluster, String phase) throws IOException {
         for (int i = 0; i < MANAGERS; i++) {
             String name = "m" + (i + 1);
             Path histogram = outputDirectory().resolve(name + "-heap-" + phase.replace(' ', '-') + ".txt");
@@ -143,7 +144,7 @@ final class AgentLoadTest {
         return Path.of("target", "agents-" + agentCount);
     }
 
-    private CpuSample measureIdle(SimulatedAgentFleet fleet, FabricCluster cluster)
+    private CpuSample measureIdle(SimulatedAgentFleet fleet, ClusterDriver cluster)
             throws IOException, InterruptedException {
         List<ProcessHandle> processes = processes(cluster);
         long openedBefore = fleet.counters().streamAttempts.sum();
@@ -166,7 +167,7 @@ final class AgentLoadTest {
     }
 
     /** Kills and immediately restarts the given managers. Then checks that a change reaches every agent. */
-    private void killAndRestart(SimulatedAgentFleet fleet, FabricCluster cluster, String scenario, List<Integer> killed)
+    private void killAndRestart(SimulatedAgentFleet fleet, ClusterDriver cluster, String scenario, List<Integer> killed)
             throws InterruptedException {
         long openedBefore = fleet.counters().streamAttempts.sum();
         long start = System.nanoTime();
@@ -191,7 +192,7 @@ final class AgentLoadTest {
         long opened = fleet.counters().streamAttempts.sum() - openedBefore;
         report.addEntry(scenario, "streams opened", (double) opened, "");
         assertEquals(0, staleAgents, "agents that did not receive the change");
-        cluster.managers().forEach(FabricNode::awaitReady);
+        cluster.managers().forEach(NodeDriver::awaitReady);
         cluster.awaitConsistentState();
     }
 

@@ -4,14 +4,16 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.lab.AdminClientFactory;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.crypto.NativeCryptoInstaller;
 import io.wgfabric.scale.agents.DosAttack.AttackConfig;
 import io.wgfabric.scale.report.MarkdownTable;
-import io.wgfabric.simulation.cluster.FabricCluster;
-import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.FabricCluster;
+import io.wgfabric.simulation.internal.cluster.ClusterDriver;
+import io.wgfabric.simulation.internal.machine.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -63,7 +65,7 @@ final class DosAttackImpactTest {
                 "max latency of 10 joins",
                 "key rotation",
                 "audit log");
-        try (FabricCluster cluster = FabricCluster.of(3, 0)
+        try (ClusterDriver cluster = ClusterDriver.of(3, 0)
                 .withEngine(FabricCluster.Engine.PROCESS)
                 .withJvmOptions(DosAttack.managerJvmOptions("256m"))
                 .start()) {
@@ -80,7 +82,7 @@ final class DosAttackImpactTest {
         Files.writeString(outputDirectory.resolve("attackers.txt"), table.toString());
     }
 
-    private void runAttack(MarkdownTable table, FabricCluster cluster, String attacker, AttackConfig attackSpec)
+    private void runAttack(MarkdownTable table, ClusterDriver cluster, String attacker, AttackConfig attackSpec)
             throws IOException {
         try (DosAttack attack =
                 DosAttack.start(directory.resolve(attacker.replaceAll("\\W", "")), cluster, attackSpec)) {
@@ -101,8 +103,8 @@ final class DosAttackImpactTest {
     }
 
     /** Measures the service that legitimate clients get during an attack. Returns the results as table cells. */
-    private static List<String> measure(FabricCluster cluster, String attacker) {
-        ControlPlaneClient admin = cluster.adminClient();
+    private static List<String> measure(ClusterDriver cluster, String attacker) {
+        ControlPlaneClient admin = AdminClientFactory.forCluster(cluster);
         String token = cluster.createToken(NodeRole.PEER, 0).text();
         Histogram joins = new Histogram(3);
         List<SimulatedNodeCredentials> joined = new ArrayList<>();
@@ -178,7 +180,7 @@ final class DosAttackImpactTest {
         return String.format(Locale.ROOT, "%.0f ms", micros / 1_000.0);
     }
 
-    private static String peakMemory(FabricCluster cluster) throws IOException {
+    private static String peakMemory(ClusterDriver cluster) throws IOException {
         double maxMib = ResourceUsage.of(ResourceUsage.managerProcesses(cluster)).stream()
                 .mapToDouble(ResourceUsage::residentMib)
                 .max()

@@ -4,12 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.lab.AdminClientFactory;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.crypto.NativeCryptoInstaller;
 import io.wgfabric.scale.report.LatencySeries;
 import io.wgfabric.scale.report.LoadTestReport;
-import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.FabricCluster;
+import io.wgfabric.simulation.internal.cluster.ClusterDriver;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -68,13 +70,13 @@ final class SustainedDosAttackTest {
 
     @Test
     void servesAgentsAndAuditsEveryWriteUnderAttack() throws Exception {
-        try (FabricCluster cluster = FabricCluster.of(3, 0)
+        try (ClusterDriver cluster = ClusterDriver.of(3, 0)
                         .withEngine(FabricCluster.Engine.PROCESS)
                         .withJvmOptions(DosAttack.managerJvmOptions(System.getProperty("fabric.heap", "256m")))
                         .start();
                 SimulatedAgentFleet fleet = new SimulatedAgentFleet(cluster.apiAddresses(), report)) {
             fleet.join(agentCount, cluster.createToken(NodeRole.PEER, 0).text(), 16, JOIN_TIMEOUT);
-            ControlPlaneClient admin = cluster.adminClient();
+            ControlPlaneClient admin = AdminClientFactory.forCluster(cluster);
             long openedBefore = fleet.counters().streamAttempts.sum();
             long lostBefore = fleet.counters().failedHeartbeats.sum();
             DosAttack.AttackConfig attackSpec = new DosAttack.AttackConfig(anonymousConnections, 1, true, true);
@@ -113,7 +115,7 @@ final class SustainedDosAttackTest {
 
     /** Runs legitimate node requests, admin writes and endpoint changes until the deadline. */
     private void runWorkload(
-            SimulatedAgentFleet fleet, FabricCluster cluster, ControlPlaneClient admin, long deadline) {
+            SimulatedAgentFleet fleet, ClusterDriver cluster, ControlPlaneClient admin, long deadline) {
         LatencySeries reusedConnection = report.series("node request, reused connection");
         LatencySeries newConnection = report.series("node request, new connection");
         LatencySeries writeLatency = report.series("admin write");

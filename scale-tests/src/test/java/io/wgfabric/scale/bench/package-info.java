@@ -1,4 +1,4 @@
-/** Tests of the benchmark tooling. */
+/** Benchmarks, each with a main class that prints a table and writes its results as JSON. */
 @NullMarked
 package io.wgfabric.scale.bench;
 

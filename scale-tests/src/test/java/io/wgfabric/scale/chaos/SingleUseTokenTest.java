@@ -13,9 +13,10 @@ import io.wgfabric.protocol.internal.crypto.TlsContexts;
 import io.wgfabric.protocol.internal.wire.JoinRequest;
 import io.wgfabric.protocol.internal.wire.JoinResponse;
 import io.wgfabric.scale.chaos.ConcurrentJoinDriver.JoinResult;
-import io.wgfabric.simulation.cluster.FabricCluster;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.FabricCluster;
+import io.wgfabric.simulation.internal.cluster.ClusterDriver;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.Await;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -53,7 +54,7 @@ class SingleUseTokenTest {
     private static final Pattern REJECTION_COUNT = Pattern.compile("rejected (\\d+) times: token-malformed");
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-    private final FabricCluster cluster = FabricCluster.of(MANAGERS, 0)
+    private final ClusterDriver cluster = ClusterDriver.of(MANAGERS, 0)
             .withEngine(FabricCluster.Engine.PROCESS)
             .start();
 
@@ -66,7 +67,7 @@ class SingleUseTokenTest {
     void admitsOneOf200ConcurrentJoinsDuringLeaderCrash() throws Exception {
 
         for (int round = 0; round < ROUNDS; round++) {
-            FabricNode leader = cluster.leader();
+            NodeDriver leader = cluster.leader();
             runRound("round " + (round + 1) + " of " + ROUNDS, leader, KILL_STEPS[round % KILL_STEPS.length]);
             if (round + 1 < ROUNDS) {
                 leader.restart();
@@ -75,7 +76,7 @@ class SingleUseTokenTest {
         }
     }
 
-    private void runRound(String round, FabricNode leader, int killStep) throws Exception {
+    private void runRound(String round, NodeDriver leader, int killStep) throws Exception {
         JsonNode token = cluster.restClient().sendWithRetry("POST", "/v1/tokens", Map.of("role", "peer", "uses", 1));
         int nodesBefore = nodeCount();
         long auditCursor = lastAuditEntryNumber(false);
@@ -124,7 +125,7 @@ class SingleUseTokenTest {
                 round, leader.name(), killStep, 2 * JOINS, admitted.get(0), JOINS - 1, retried, millis);
     }
 
-    private static ControlPlaneClient client(FabricNode manager, JoinToken token) {
+    private static ControlPlaneClient client(NodeDriver manager, JoinToken token) {
         return new ControlPlaneClient(
                 TlsContexts.context(new PinnedTrustManager(token.cluster(), token.pin(), InstantSource.system())),
                 List.of(manager.apiAddress()),
@@ -149,8 +150,8 @@ class SingleUseTokenTest {
     }
 
     /** Sends joins with a forged token. They go to a follower, whose rejection count survives the leader's crash. */
-    private void joinWithForgedToken(FabricNode leader, String token) throws IOException {
-        FabricNode survivor = cluster.managers().stream()
+    private void joinWithForgedToken(NodeDriver leader, String token) throws IOException {
+        NodeDriver survivor = cluster.managers().stream()
                 .filter(manager -> manager != leader)
                 .findFirst()
                 .orElseThrow();

@@ -1,4 +1,4 @@
-/** Fault-injection tests that run against real managers. */
+/** Jepsen-style tests that inject faults into real managers and check the client histories for consistency. */
 @NullMarked
 package io.wgfabric.scale.chaos;
 

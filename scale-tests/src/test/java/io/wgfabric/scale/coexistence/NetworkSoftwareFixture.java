@@ -1,6 +1,6 @@
 package io.wgfabric.scale.coexistence;
 
-import io.wgfabric.simulation.machine.TestFileUtils;
+import io.wgfabric.simulation.internal.machine.TestFileUtils;
 import java.nio.file.Path;
 import java.util.List;
 

@@ -8,15 +8,15 @@ import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.scale.support.NamespaceTestBase;
-import io.wgfabric.simulation.cluster.FabricCluster;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.cluster.JoinToken;
-import io.wgfabric.simulation.cluster.RestClient;
-import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.ContinuousPing;
-import io.wgfabric.simulation.machine.Durations;
-import io.wgfabric.simulation.machine.ExternalCommandRunner;
-import io.wgfabric.simulation.netns.NamespaceTestHost;
+import io.wgfabric.simulation.internal.cluster.ClusterDriver;
+import io.wgfabric.simulation.internal.cluster.JoinToken;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.cluster.RestClient;
+import io.wgfabric.simulation.internal.machine.Await;
+import io.wgfabric.simulation.internal.machine.ContinuousPing;
+import io.wgfabric.simulation.internal.machine.Durations;
+import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
+import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -44,18 +44,18 @@ final class SoftwareCoexistenceTest extends NamespaceTestBase {
 
     private final NamespaceTestHost vpnServer = network.add("vpn", "192.0.2.50");
     private final NamespaceTestHost web = network.add("web", "192.0.2.77");
-    private final FabricNode observer;
+    private final NodeDriver observer;
 
     SoftwareCoexistenceTest() {
         super(
-                FabricCluster.of(2, 0).withRoutedNetwork().startEmpty(),
+                ClusterDriver.of(2, 0).withRoutedNetwork().startEmpty(),
                 "software",
                 "outage",
                 "subnet outage",
                 "final state",
                 "cleartext packets",
                 "doctor");
-        FabricNode firstManager = cluster.createNode(NodeRole.MGMT);
+        NodeDriver firstManager = cluster.createNode(NodeRole.MGMT);
         firstManager.launch(null, "--pool", POOL);
         firstManager.awaitReady();
         cluster.addManager();
@@ -91,7 +91,7 @@ final class SoftwareCoexistenceTest extends NamespaceTestBase {
         NamespaceTestHost host = addHost("b" + index);
         software.configFiles()
                 .forEach(configFile -> List.of(host, vpnServer).forEach(each -> each.copyEtcEntry(configFile)));
-        FabricNode node = cluster.addPeer(host);
+        NodeDriver node = cluster.addPeer(host);
         Address printer = addHostBehind(node, "10.20." + index + ".5");
         advertiseAndApprove(node, Prefix.of(printer, 24));
         Address secondAddress = software == NetworkSoftwareFixture.IPV6_OFF ? node.v4() : node.v6();
@@ -130,8 +130,8 @@ final class SoftwareCoexistenceTest extends NamespaceTestBase {
 
     @Test
     void reportsClonedDataDirectoryOnBothHosts() {
-        FabricNode node = addPeer("original");
-        FabricNode clone = cluster.createNode(NodeRole.PEER, addHost("clone"));
+        NodeDriver node = addPeer("original");
+        NodeDriver clone = cluster.createNode(NodeRole.PEER, addHost("clone"));
         long cleartextBefore = cleartextPackets(node.host());
         clone.host().sh("cp -a $1 $2", node.host().dataDirectory(), clone.host().dataDirectory());
         ContinuousPing pings = observer.startPing(node.v4(), PING_INTERVAL);
@@ -152,7 +152,7 @@ final class SoftwareCoexistenceTest extends NamespaceTestBase {
 
     @Test
     void rejectsSharedSocketDirectoryBeforeUsingToken() {
-        FabricNode second = cluster.createNode(NodeRole.PEER, addHost("second"));
+        NodeDriver second = cluster.createNode(NodeRole.PEER, addHost("second"));
         String script = "mount --bind $0 /run/wireguard && exec \"$@\"";
         Path sockets = observer.host().socketDirectory();
         second.host().setWrapper(ExternalCommandRunner.args("sh", "-c", script, sockets));

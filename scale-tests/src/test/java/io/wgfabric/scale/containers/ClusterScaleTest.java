@@ -6,18 +6,18 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
+import io.wgfabric.lab.DemoClusterScenarios;
 import io.wgfabric.scale.report.LoadTestReport;
 import io.wgfabric.scale.report.NodeTimelineEvent.EventType;
 import io.wgfabric.scale.report.ReachabilityMatrix;
-import io.wgfabric.simulation.cluster.FabricCluster;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.cluster.JoinTimings;
-import io.wgfabric.simulation.cluster.JoinToken;
-import io.wgfabric.simulation.cluster.MeshReachability;
-import io.wgfabric.simulation.lab.DemoClusterScenarios;
-import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.ContinuousPing;
-import io.wgfabric.simulation.machine.TestClusterException;
+import io.wgfabric.simulation.JoinTimings;
+import io.wgfabric.simulation.MeshReachability;
+import io.wgfabric.simulation.TestClusterException;
+import io.wgfabric.simulation.internal.cluster.ClusterDriver;
+import io.wgfabric.simulation.internal.cluster.JoinToken;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.Await;
+import io.wgfabric.simulation.internal.machine.ContinuousPing;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -68,7 +68,7 @@ final class ClusterScaleTest {
     private final Instant startTime = Instant.now().minus(report.elapsed());
 
     private final Path outputDirectory = Path.of("target", "scale");
-    private final FabricCluster cluster =
+    private final ClusterDriver cluster =
             ContainerClusterAcceptanceTest.clusterBuilder(0).start();
 
     @BeforeAll
@@ -87,7 +87,7 @@ final class ClusterScaleTest {
     @Order(1)
     void allNodesJoinAndFormFullMesh() {
         Duration start = report.elapsed();
-        List<FabricNode> peers = cluster.addPeers(PEERS);
+        List<NodeDriver> peers = cluster.addPeers(PEERS);
         Duration joinedAt = report.elapsed();
         MeshReachability mesh = assertFullMesh();
         Duration meshedAt = report.elapsed();
@@ -115,7 +115,7 @@ final class ClusterScaleTest {
     }
 
     /** Adds a peer's join timings to the report. They are measured by the peer's clock. */
-    private void recordJoin(String label, FabricNode peer) {
+    private void recordJoin(String label, NodeDriver peer) {
         JoinTimings times = peer.joinTimings();
         Duration start = Duration.between(startTime, peer.startTime());
         String prefix = label + ": process start → ";
@@ -125,7 +125,7 @@ final class ClusterScaleTest {
         report.recordEvent(start, EventType.STARTED, peer.name());
     }
 
-    private void recordStep(String series, EventType kind, FabricNode peer, Duration start, Duration elapsed) {
+    private void recordStep(String series, EventType kind, NodeDriver peer, Duration start, Duration elapsed) {
         report.series(series).record(elapsed);
         report.recordEvent(start.plus(elapsed), kind, peer.name());
     }
@@ -150,12 +150,12 @@ final class ClusterScaleTest {
 
     /** Checks every peer against the managers and a group of older and newer peers. All pairs would take minutes. */
     private void assertGroupsConnected(int expectedNodes) {
-        List<FabricNode> running = cluster.runningNodes();
+        List<NodeDriver> running = cluster.runningNodes();
         int groups = (running.size() + GROUP_SIZE - 1) / GROUP_SIZE;
         Set<Address> addresses = new HashSet<>();
         for (int group = 0; group < groups; group++) {
             int remainder = group;
-            List<FabricNode> members = running.stream()
+            List<NodeDriver> members = running.stream()
                     .filter(node -> node.isManager() || running.indexOf(node) % groups == remainder)
                     .toList();
             MeshReachability mesh = cluster.awaitMesh(members).requireComplete();
@@ -182,16 +182,16 @@ final class ClusterScaleTest {
     @Test
     @Order(3)
     void peersJoinWhileLeaderIsDown() {
-        FabricNode source = cluster.peers().get(0);
-        FabricNode target = cluster.peers().get(1);
+        NodeDriver source = cluster.peers().get(0);
+        NodeDriver target = cluster.peers().get(1);
         try (ContinuousPing pings = DemoClusterScenarios.startTraffic(source, target)) {
             pings.awaitReplies(1);
             Duration start = report.elapsed();
             cluster.createToken(NodeRole.PEER, 1);
             report.addEntry("times", "token created", seconds(report.elapsed().minus(start)), "s");
-            FabricNode leader = killLeader();
+            NodeDriver leader = killLeader();
             Duration killedAt = report.elapsed();
-            List<FabricNode> latePeers = cluster.addPeers(LATE_PEERS);
+            List<NodeDriver> latePeers = cluster.addPeers(LATE_PEERS);
             Duration joinedAt = report.elapsed();
             assertGroupsConnected(MANAGERS - 1 + PEERS + LATE_PEERS);
             report.addEntry("times", "late peers joined", seconds(joinedAt.minus(killedAt)), "s");
@@ -212,8 +212,8 @@ final class ClusterScaleTest {
     }
 
     /** Kills the Raft leader. Returns the killed node once another manager has issued a token. */
-    private FabricNode killLeader() {
-        FabricNode leader = cluster.leader();
+    private NodeDriver killLeader() {
+        NodeDriver leader = cluster.leader();
         leader.kill();
         report.recordEvent(EventType.KILLED, leader.name());
         long killedAt = System.nanoTime();
@@ -222,7 +222,7 @@ final class ClusterScaleTest {
         return leader;
     }
 
-    private void restart(FabricNode manager) {
+    private void restart(NodeDriver manager) {
         long start = System.nanoTime();
         report.recordEvent(EventType.RESTARTED, manager.name());
         manager.restart();
@@ -233,8 +233,8 @@ final class ClusterScaleTest {
     @Order(4)
     void newPeerPropagatesToAllNodes() {
         for (int round = 0; round < REPEATS; round++) {
-            List<FabricNode> others = cluster.runningNodes();
-            FabricNode peer = cluster.addPeer(cluster.createToken(NodeRole.PEER, 1), others);
+            List<NodeDriver> others = cluster.runningNodes();
+            NodeDriver peer = cluster.addPeer(cluster.createToken(NodeRole.PEER, 1), others);
             JoinTimings times = peer.joinTimings();
             assertEquals(others.size(), times.firstReplies().size());
             recordJoin("single join", peer);
@@ -250,8 +250,8 @@ final class ClusterScaleTest {
     @Test
     @Order(5)
     void keyRotationLosesNoPackets() {
-        FabricNode target = cluster.peers().get(REPEATS);
-        for (FabricNode rotated : cluster.peers().subList(0, REPEATS)) {
+        NodeDriver target = cluster.peers().get(REPEATS);
+        for (NodeDriver rotated : cluster.peers().subList(0, REPEATS)) {
             try (ContinuousPing pings = DemoClusterScenarios.startTraffic(rotated, target)) {
                 pings.awaitReplies(1);
                 long start = System.nanoTime();

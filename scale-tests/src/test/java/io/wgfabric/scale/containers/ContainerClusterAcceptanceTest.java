@@ -3,10 +3,11 @@ package io.wgfabric.scale.containers;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.simulation.cluster.FabricCluster;
-import io.wgfabric.simulation.containers.ContainerPrivilege;
-import io.wgfabric.simulation.lab.DemoClusterScenarios;
-import io.wgfabric.simulation.machine.TestFileUtils;
+import io.wgfabric.lab.DemoClusterScenarios;
+import io.wgfabric.simulation.ContainerPrivilege;
+import io.wgfabric.simulation.FabricCluster;
+import io.wgfabric.simulation.internal.cluster.ClusterDriver;
+import io.wgfabric.simulation.internal.machine.TestFileUtils;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -34,13 +35,13 @@ final class ContainerClusterAcceptanceTest {
     static final int MANAGERS = Integer.getInteger("fabric.managers", 3);
     static final int PEERS = Integer.getInteger("fabric.peers", 10);
 
-    private final FabricCluster cluster = clusterBuilder(PEERS).startEmpty();
+    private final ClusterDriver cluster = clusterBuilder(PEERS).startEmpty();
     private final DemoClusterScenarios scenarios = new DemoClusterScenarios(cluster);
 
     /** Returns the cluster builder that all container tests use. Skips the test if Docker is unavailable. */
-    static FabricCluster.Builder clusterBuilder(int peers) {
+    static ClusterDriver.Builder clusterBuilder(int peers) {
         FabricCluster.assumeDockerAvailable();
-        return FabricCluster.of(MANAGERS, peers)
+        return ClusterDriver.of(MANAGERS, peers)
                 .withPrivilege(ContainerPrivilege.parse(System.getProperty("fabric.privilege", "net-admin")))
                 .withProgressListener(System.out::println);
     }

@@ -1,10 +1,10 @@
 package io.wgfabric.scale.containers;
 
 import io.wgfabric.scale.report.LoadTestReport;
-import io.wgfabric.simulation.cluster.FabricCluster;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.ProcessResourceUsage;
+import io.wgfabric.simulation.internal.cluster.ClusterDriver;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.Await;
+import io.wgfabric.simulation.internal.machine.ProcessResourceUsage;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -43,20 +43,20 @@ final class IdleResourceUsage {
     private IdleResourceUsage() {}
 
     /** Samples all nodes at the start and at the end of the given duration. */
-    static IdleResourceUsage measure(FabricCluster cluster, Duration duration) {
+    static IdleResourceUsage measure(ClusterDriver cluster, Duration duration) {
         IdleResourceUsage usage = new IdleResourceUsage();
-        Map<FabricNode, ProcessSnapshot> before = snapshot(cluster);
+        Map<NodeDriver, ProcessSnapshot> before = snapshot(cluster);
         Await.sleep(duration);
-        Map<FabricNode, ProcessSnapshot> after = snapshot(cluster);
+        Map<NodeDriver, ProcessSnapshot> after = snapshot(cluster);
         before.forEach((node, first) -> usage.add(node, first, after.getOrDefault(node, first)));
         return usage;
     }
 
-    private static Map<FabricNode, ProcessSnapshot> snapshot(FabricCluster cluster) {
+    private static Map<NodeDriver, ProcessSnapshot> snapshot(ClusterDriver cluster) {
         return cluster.mapNodes(node -> new ProcessSnapshot(System.nanoTime(), node.processUsage()));
     }
 
-    private void add(FabricNode node, ProcessSnapshot first, ProcessSnapshot last) {
+    private void add(NodeDriver node, ProcessSnapshot first, ProcessSnapshot last) {
         String role = node.isManager() ? "manager" : "peer";
         for (ProcessResourceUsage process : last.processes()) {
             if (!PROGRAMS.contains(process.name())) {

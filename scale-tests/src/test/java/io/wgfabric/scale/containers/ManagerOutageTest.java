@@ -2,7 +2,7 @@ package io.wgfabric.scale.containers;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.FabricCluster;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 

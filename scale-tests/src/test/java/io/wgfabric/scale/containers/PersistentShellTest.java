@@ -3,10 +3,10 @@ package io.wgfabric.scale.containers;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.wgfabric.simulation.cluster.FabricCluster;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.ExternalCommandRunner;
-import io.wgfabric.simulation.machine.TestClusterException;
+import io.wgfabric.simulation.TestClusterException;
+import io.wgfabric.simulation.internal.cluster.ClusterDriver;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
@@ -18,9 +18,9 @@ import org.junit.jupiter.api.TestInstance;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class PersistentShellTest {
 
-    private final FabricCluster cluster =
+    private final ClusterDriver cluster =
             ContainerClusterAcceptanceTest.clusterBuilder(0).startEmpty();
-    private final FabricNode node = cluster.addManager();
+    private final NodeDriver node = cluster.addManager();
 
     @AfterAll
     void tearDown() {

@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.scale.dataplane.UdpTrafficDriver.NodePair;
 import io.wgfabric.scale.dataplane.UdpTrafficDriver.UdpFlow;
-import io.wgfabric.simulation.cluster.FabricCluster;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.Durations;
+import io.wgfabric.simulation.internal.cluster.ClusterDriver;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.Await;
+import io.wgfabric.simulation.internal.machine.Durations;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -34,21 +34,21 @@ final class ControlPlaneOutageTest {
     /** The maximum wait for new WireGuard sessions. It is twice the 15 s after which WireGuard starts a handshake. */
     private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(30);
 
-    private final FabricCluster cluster = PacketLossTestHarness.sharedCluster();
+    private final ClusterDriver cluster = PacketLossTestHarness.sharedCluster();
 
     @Test
     void trafficContinuesWhileAllManagersAreDown() {
 
-        List<FabricNode> managers = cluster.managers();
-        FabricNode restarted = cluster.node("p2");
-        FabricNode rebuilt = cluster.node("p3");
+        List<NodeDriver> managers = cluster.managers();
+        NodeDriver restarted = cluster.node("p2");
+        NodeDriver rebuilt = cluster.node("p3");
         // This node's grace period of 15 s is shorter than any outage.
-        FabricNode ephemeral = cluster.addPeer(cluster.createToken(NodeRole.PEER, 1, "--ephemeral", "--grace", "15s"));
+        NodeDriver ephemeral = cluster.addPeer(cluster.createToken(NodeRole.PEER, 1, "--ephemeral", "--grace", "15s"));
         cluster.awaitMesh().requireComplete();
         int nodeCount = listNodes().size();
         try (UdpTrafficDriver traffic = UdpTrafficDriver.start(cluster, NodePair.all(cluster.nodes()), SEND_INTERVAL)) {
             traffic.awaitDelivery(direction -> true, Await.DEFAULT_TIMEOUT);
-            managers.forEach(FabricNode::kill);
+            managers.forEach(NodeDriver::kill);
             long outageStart = System.nanoTime();
             Await.sleep(Duration.ofNanos(OUTAGE_DURATION.toNanos() / 3));
 

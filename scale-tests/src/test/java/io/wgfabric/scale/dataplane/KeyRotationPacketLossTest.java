@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.scale.dataplane.UdpTrafficDriver.NodePair;
-import io.wgfabric.simulation.cluster.FabricCluster;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.Durations;
+import io.wgfabric.simulation.internal.cluster.ClusterDriver;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.Await;
+import io.wgfabric.simulation.internal.machine.Durations;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -44,16 +44,16 @@ final class KeyRotationPacketLossTest {
     /** How long a node is cut off. It is reported offline in this time, but key rotation still waits for it. */
     private static final Duration PARTITION_DURATION = Duration.ofSeconds(20);
 
-    private final FabricCluster cluster = PacketLossTestHarness.sharedCluster();
+    private final ClusterDriver cluster = PacketLossTestHarness.sharedCluster();
     private final KeyRotationDriver rotations = new KeyRotationDriver(cluster);
     private final PacketLossTestHarness traffic = new PacketLossTestHarness(cluster);
 
-    private FabricNode peer(int number) {
+    private NodeDriver peer(int number) {
         return cluster.node("p" + number);
     }
 
     private PacketLossTestHarness.TrafficResult runWithTraffic(
-            String name, Set<FabricNode> excluded, Function<UdpTrafficDriver, String> action) {
+            String name, Set<NodeDriver> excluded, Function<UdpTrafficDriver, String> action) {
         List<NodePair> pairs = NodePair.star(peer(1), cluster.peers());
         return traffic.runDuring(name, pairs, new NodePair(peer(1), peer(2)), excluded, action);
     }
@@ -95,13 +95,13 @@ final class KeyRotationPacketLossTest {
     @Test
     @Order(2)
     void concurrentRotationsLoseNoPackets() {
-        List<FabricNode> rotatingNodes = cluster.peers().subList(0, 3);
+        List<NodeDriver> rotatingNodes = cluster.peers().subList(0, 3);
         List<NodePair> pairs = NodePair.all(cluster.peers());
         assertNoFaults(traffic.runDuring(
                 "three concurrent rotations", pairs, new NodePair(peer(1), peer(2)), Set.of(), flows -> {
                     List<Duration> elapsed = new ArrayList<>();
                     for (int round = 0; round < Math.max(1, ROTATIONS / 3); round++) {
-                        Map<FabricNode, Set<String>> before = rotations.currentKeys(rotatingNodes);
+                        Map<NodeDriver, Set<String>> before = rotations.currentKeys(rotatingNodes);
                         rotatingNodes.forEach(rotations::startRotation);
                         elapsed.add(rotations.awaitCompletion(before));
                     }
@@ -113,8 +113,8 @@ final class KeyRotationPacketLossTest {
     @Order(3)
     void leaderCrashDuringRotationLosesNoPackets() {
         assertNoFaults(runWithTraffic("leader crash during rotation", Set.of(), flows -> {
-            FabricNode leader = cluster.leader();
-            Map<FabricNode, Set<String>> before = rotations.currentKeys(List.of(peer(1)));
+            NodeDriver leader = cluster.leader();
+            Map<NodeDriver, Set<String>> before = rotations.currentKeys(List.of(peer(1)));
             String phase = startRotationAndAwaitMovePhase();
             leader.kill();
             Duration elapsed;
@@ -130,7 +130,7 @@ final class KeyRotationPacketLossTest {
     @Test
     @Order(4)
     void offlinePeerCatchesUpWithoutAffectingOthers() {
-        FabricNode offlinePeer = peer(4);
+        NodeDriver offlinePeer = peer(4);
         assertNoFaults(runWithTraffic("p4 is disconnected", Set.of(offlinePeer), flows -> {
             offlinePeer.disconnect();
             List<Duration> elapsed;
@@ -148,9 +148,9 @@ final class KeyRotationPacketLossTest {
     @Test
     @Order(4)
     void peerPartitionedFromManagersLosesNoPackets() {
-        FabricNode isolatedPeer = peer(4);
+        NodeDriver isolatedPeer = peer(4);
         assertNoFaults(runWithTraffic("p4 is temporarily partitioned from the managers", Set.of(), flows -> {
-            Map<FabricNode, Set<String>> before = rotations.currentKeys(List.of(peer(1)));
+            Map<NodeDriver, Set<String>> before = rotations.currentKeys(List.of(peer(1)));
             setIsolated(isolatedPeer, true);
             try {
                 rotations.startRotation(peer(1));
@@ -188,7 +188,7 @@ final class KeyRotationPacketLossTest {
         return rotations.phase(peer(1));
     }
 
-    private boolean isOnlineAndIdle(FabricNode node) {
+    private boolean isOnlineAndIdle(NodeDriver node) {
         return rotations.isIdle(node)
                 && rotations.fetchNode(node).path("status").asString("").equals("online");
     }
@@ -201,7 +201,7 @@ final class KeyRotationPacketLossTest {
         assertNoFaults(runWithTraffic("kill -9 of the rotating agent, seed " + seed, Set.of(), flows -> {
             StringBuilder summary = new StringBuilder();
             for (int kill = 0; kill < KILLS; kill++) {
-                Map<FabricNode, Set<String>> before = rotations.currentKeys(List.of(peer(1)));
+                Map<NodeDriver, Set<String>> before = rotations.currentKeys(List.of(peer(1)));
                 rotations.startRotation(peer(1));
                 int delayMillis = random.nextInt(2_500);
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(delayMillis));
@@ -222,7 +222,7 @@ final class KeyRotationPacketLossTest {
     }
 
     /** Blocks or unblocks a peer's connections to all managers. Its tunnels are not affected. */
-    private static void setIsolated(FabricNode peer, boolean isolated) {
+    private static void setIsolated(NodeDriver peer, boolean isolated) {
         String rules = """
                 add table inet cut
                 add chain inet cut in { type filter hook input priority 0 ; }

@@ -7,11 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.scale.report.LatencyTarget;
 import io.wgfabric.scale.report.MarkdownTable;
-import io.wgfabric.simulation.cluster.FabricCluster;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.cluster.JoinToken;
-import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.Durations;
+import io.wgfabric.simulation.FabricCluster;
+import io.wgfabric.simulation.internal.cluster.ClusterDriver;
+import io.wgfabric.simulation.internal.cluster.JoinToken;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.Await;
+import io.wgfabric.simulation.internal.machine.Durations;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -53,7 +54,7 @@ final class NodeEvictionTest {
      */
     private static final Duration LATENCY_TARGET = Duration.ofSeconds(5);
 
-    private final FabricCluster cluster = FabricCluster.of(1, NODES - 1)
+    private final ClusterDriver cluster = ClusterDriver.of(1, NODES - 1)
             .withEngine(FabricCluster.Engine.NETNS)
             .start();
     private final List<Double> quarantineSeconds = new ArrayList<>();
@@ -64,29 +65,29 @@ final class NodeEvictionTest {
         cluster.close();
     }
 
-    private FabricNode lastPeer() {
-        List<FabricNode> peers =
-                cluster.peers().stream().filter(FabricNode::isRunning).toList();
+    private NodeDriver lastPeer() {
+        List<NodeDriver> peers =
+                cluster.peers().stream().filter(NodeDriver::isRunning).toList();
         return peers.get(peers.size() - 1);
     }
 
-    private List<FabricNode> runningNodesExcept(Set<FabricNode> excluded) {
+    private List<NodeDriver> runningNodesExcept(Set<NodeDriver> excluded) {
         return cluster.nodes().stream()
                 .filter(node -> node.isRunning() && !excluded.contains(node))
                 .toList();
     }
 
     /** Measures how long the other nodes take to drop an evicted node's keys. Returns seconds per node. */
-    private static List<Double> measureEviction(List<FabricNode> holders, Set<String> keys, Runnable evict) {
+    private static List<Double> measureEviction(List<NodeDriver> holders, Set<String> keys, Runnable evict) {
         holders.forEach(node -> assertTrue(
                 WireGuardInterfaceInspector.peerKeys(node).stream().anyMatch(keys::contains),
                 node + " has none of the keys to be evicted"));
-        Map<FabricNode, Double> evictionSeconds = new HashMap<>();
+        Map<NodeDriver, Double> evictionSeconds = new HashMap<>();
         long start = System.nanoTime();
         Thread evictionThread = new Thread(evict, "eviction");
         evictionThread.start();
         while (evictionSeconds.size() < holders.size() && System.nanoTime() - start < Await.DEFAULT_TIMEOUT.toNanos()) {
-            for (FabricNode node : holders) {
+            for (NodeDriver node : holders) {
                 if (!evictionSeconds.containsKey(node)
                         && WireGuardInterfaceInspector.peerKeys(node).stream().noneMatch(keys::contains)) {
                     evictionSeconds.put(node, (System.nanoTime() - start) / 1e9);
@@ -121,7 +122,7 @@ final class NodeEvictionTest {
         assertFalse(
                 cluster.restClient().get("/v1/status").isMissingNode(),
                 "client must be connected before the measurement starts");
-        FabricNode node = lastPeer();
+        NodeDriver node = lastPeer();
         Set<String> keys = cluster.publicKeys(node);
         List<Duration> recoveryTimes = new ArrayList<>();
         for (int round = 0; round < ROUNDS; round++) {
@@ -140,7 +141,7 @@ final class NodeEvictionTest {
         checkLatency("eviction by quarantine", quarantineSeconds);
     }
 
-    private static String nodePath(FabricNode node) {
+    private static String nodePath(NodeDriver node) {
         return "/v1/nodes/" + node.name();
     }
 
@@ -149,7 +150,7 @@ final class NodeEvictionTest {
     void removalEvictsKeyAndAgentLogsReason() {
         MarkdownTable table = new MarkdownTable("removed", "last log line");
         for (int round = 0; round < ROUNDS; round++) {
-            FabricNode node = round == 0 ? lastPeer() : addReplacementPeer();
+            NodeDriver node = round == 0 ? lastPeer() : addReplacementPeer();
             removalSeconds.addAll(measureEviction(
                     runningNodesExcept(Set.of(node)),
                     cluster.publicKeys(node),
@@ -166,8 +167,8 @@ final class NodeEvictionTest {
         checkLatency("eviction by removal", removalSeconds);
     }
 
-    private FabricNode addReplacementPeer() {
-        FabricNode node = cluster.addPeer(cluster.createToken(NodeRole.PEER, 1));
+    private NodeDriver addReplacementPeer() {
+        NodeDriver node = cluster.addPeer(cluster.createToken(NodeRole.PEER, 1));
         cluster.awaitMesh().requireComplete();
         return node;
     }
@@ -179,7 +180,7 @@ final class NodeEvictionTest {
         List<Double> seconds = new ArrayList<>();
         for (int round = 0; round < Math.max(1, ROUNDS / 3); round++) {
             JoinToken token = cluster.createToken(NodeRole.PEER, 2);
-            Set<FabricNode> joined = Set.copyOf(cluster.addPeers(2, token));
+            Set<NodeDriver> joined = Set.copyOf(cluster.addPeers(2, token));
             cluster.awaitMesh().requireComplete();
             Set<String> keys = new TreeSet<>();
             joined.forEach(node -> keys.addAll(cluster.publicKeys(node)));

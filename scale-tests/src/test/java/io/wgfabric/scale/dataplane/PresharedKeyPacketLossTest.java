@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.wgfabric.scale.dataplane.UdpTrafficDriver.NodePair;
-import io.wgfabric.simulation.cluster.FabricCluster;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.Durations;
+import io.wgfabric.simulation.internal.cluster.ClusterDriver;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.Await;
+import io.wgfabric.simulation.internal.machine.Durations;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -25,22 +25,22 @@ import org.junit.jupiter.api.TestMethodOrder;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class PresharedKeyPacketLossTest {
 
-    private final FabricCluster cluster = PacketLossTestHarness.sharedCluster();
+    private final ClusterDriver cluster = PacketLossTestHarness.sharedCluster();
     private final KeyRotationDriver rotations = new KeyRotationDriver(cluster);
     private final PacketLossTestHarness traffic = new PacketLossTestHarness(cluster);
 
-    private FabricNode peer(int number) {
+    private NodeDriver peer(int number) {
         return cluster.node("p" + number);
     }
 
     /** Returns the PSK that each node has configured for each peer, keyed by {@code "node peer"}. */
     private Map<String, String> presharedKeys() {
         Map<String, String> names = new HashMap<>();
-        for (FabricNode node : cluster.nodes()) {
+        for (NodeDriver node : cluster.nodes()) {
             names.put(node.publicKey(), node.name());
         }
         Map<String, String> keys = new TreeMap<>();
-        for (FabricNode node : cluster.nodes()) {
+        for (NodeDriver node : cluster.nodes()) {
             WireGuardInterfaceInspector.presharedKeys(node)
                     .forEach((peer, key) -> keys.put(node.name() + " " + names.getOrDefault(peer, peer), key));
         }
@@ -92,12 +92,12 @@ final class PresharedKeyPacketLossTest {
     void agentRestoresPsksWithoutManagers() {
         Map<String, String> before = presharedKeys();
         assertUniqueKeyPerPair(before);
-        List<FabricNode> managers = cluster.managers();
-        FabricNode restarted = peer(2);
+        List<NodeDriver> managers = cluster.managers();
+        NodeDriver restarted = peer(2);
         List<NodePair> pairs = NodePair.star(restarted, cluster.peers());
         try (UdpTrafficDriver flows = UdpTrafficDriver.start(cluster, pairs, PacketLossTestHarness.DATAGRAM_INTERVAL)) {
             flows.awaitDelivery(direction -> true, Await.DEFAULT_TIMEOUT);
-            managers.forEach(FabricNode::kill);
+            managers.forEach(NodeDriver::kill);
             restarted.kill();
             WireGuardInterfaceInspector.kill(restarted);
             restarted.restart();

@@ -6,14 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.protocol.internal.BuildVersion;
 import io.wgfabric.protocol.internal.FeatureLevels;
-import io.wgfabric.simulation.cluster.FabricCluster;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
-import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.ContinuousPing;
-import io.wgfabric.simulation.machine.Durations;
-import io.wgfabric.simulation.machine.ExternalCommandRunner;
-import io.wgfabric.simulation.machine.PingStats;
+import io.wgfabric.simulation.PingStats;
+import io.wgfabric.simulation.internal.cluster.ClusterDriver;
+import io.wgfabric.simulation.internal.cluster.JavaCommandLineBuilder;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.Await;
+import io.wgfabric.simulation.internal.machine.ContinuousPing;
+import io.wgfabric.simulation.internal.machine.Durations;
+import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -43,7 +43,7 @@ final class RollingUpgradeTest {
     private Path directory;
 
     @SuppressWarnings("NullAway.Init")
-    private FabricCluster cluster;
+    private ClusterDriver cluster;
 
     /**
      * Unpacks a Debian package and returns its launcher script. Runs the script once to create the class data sharing
@@ -65,16 +65,16 @@ final class RollingUpgradeTest {
     void upgradeAndRollbackLoseNoPackets() {
         Path oldLauncher = unpack("repository/pool/wgfabric_" + BuildVersion.text() + "_all.deb", "old");
         Path newLauncher = unpack("next/next.deb", "new");
-        try (FabricCluster started = FabricCluster.of(3, 10)
+        try (ClusterDriver started = ClusterDriver.of(3, 10)
                 .withRoutedNetwork()
                 .withLauncher(oldLauncher)
                 .start()) {
             cluster = started;
             cluster.awaitMesh().requireComplete();
-            List<FabricNode> managers = cluster.managers();
-            FabricNode first = managers.get(0);
+            List<NodeDriver> managers = cluster.managers();
+            NodeDriver first = managers.get(0);
             measure("upgrade and roll back one manager", cluster.peers(), () -> {
-                FabricNode canary = managers.get(2);
+                NodeDriver canary = managers.get(2);
                 switchVersion(canary, newLauncher);
                 cluster.runCliJson("node", "remove", canary.name());
                 wipe(canary, oldLauncher);
@@ -92,10 +92,10 @@ final class RollingUpgradeTest {
                 awaitVersion(NEXT_VERSION, FeatureLevels.LATEST);
             });
             // The backup contains this peer's old keys, so after the restore it is unreachable until it rotates again.
-            FabricNode rotated = cluster.peers().get(0);
+            NodeDriver rotated = cluster.peers().get(0);
             cluster.rotateKeys(rotated);
             cluster.awaitMesh().requireComplete();
-            List<FabricNode> others = cluster.peers().subList(1, cluster.peers().size());
+            List<NodeDriver> others = cluster.peers().subList(1, cluster.peers().size());
             ContinuousPing rotatedPeerPings = rotated.startPing(others.get(0).v4(), PING_INTERVAL);
             measure("roll back all nodes from the backup", others, () -> {
                 cluster.peers().forEach(node -> switchVersion(node, oldLauncher));
@@ -107,32 +107,32 @@ final class RollingUpgradeTest {
         }
     }
 
-    private static void switchVersion(FabricNode node, Path launcher) {
+    private static void switchVersion(NodeDriver node, Path launcher) {
         stop(node);
         node.local().setCommand(JavaCommandLineBuilder.launcher(launcher.toString(), List.of()));
         node.restart();
     }
 
-    private static void stop(FabricNode node) {
+    private static void stop(NodeDriver node) {
         node.local().process().destroy();
         node.machine().awaitExit();
     }
 
-    private static void wipe(FabricNode manager, Path launcher) {
+    private static void wipe(NodeDriver manager, Path launcher) {
         stop(manager);
         manager.runCli("server", "erase", "--yes");
         manager.wipe();
         manager.local().setCommand(JavaCommandLineBuilder.launcher(launcher.toString(), List.of()));
     }
 
-    private void join(FabricNode manager) {
+    private void join(NodeDriver manager) {
         manager.launch(cluster.createToken(NodeRole.MGMT, 1));
         manager.awaitReady();
     }
 
-    private void restore(List<FabricNode> managers, Path oldLauncher, Path backup, Path sealingKey) {
+    private void restore(List<NodeDriver> managers, Path oldLauncher, Path backup, Path sealingKey) {
         managers.forEach(manager -> wipe(manager, oldLauncher));
-        FabricNode first = managers.get(0);
+        NodeDriver first = managers.get(0);
         first.runCli(
                 "restore", backup, "--backup-key", sealingKey, "--name", first.name(), "--advertise", first.address());
         first.restart();
@@ -157,7 +157,7 @@ final class RollingUpgradeTest {
         });
     }
 
-    private void measure(String step, List<FabricNode> peers, Runnable change) {
+    private void measure(String step, List<NodeDriver> peers, Runnable change) {
         ContinuousPing pings = IntStream.range(0, peers.size())
                 .mapToObj(i ->
                         peers.get(i).startPing(peers.get((i + 1) % peers.size()).v4(), PING_INTERVAL))

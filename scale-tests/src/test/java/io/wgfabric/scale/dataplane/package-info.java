@@ -1,3 +1,4 @@
+/** Data plane test tools that count every packet between real nodes while a test disrupts them. */
 @NullMarked
 package io.wgfabric.scale.dataplane;
 

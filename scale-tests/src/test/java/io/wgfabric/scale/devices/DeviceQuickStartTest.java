@@ -3,8 +3,8 @@ package io.wgfabric.scale.devices;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.scale.support.NamespaceTestBase;
-import io.wgfabric.simulation.machine.Durations;
-import io.wgfabric.simulation.netns.NamespaceTestHost;
+import io.wgfabric.simulation.internal.machine.Durations;
+import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

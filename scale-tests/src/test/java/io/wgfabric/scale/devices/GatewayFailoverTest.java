@@ -4,12 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.support.NamespaceTestBase;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.ContinuousPing;
-import io.wgfabric.simulation.machine.Durations;
-import io.wgfabric.simulation.machine.ParallelTaskRunner;
-import io.wgfabric.simulation.machine.TestFileUtils;
-import io.wgfabric.simulation.netns.NamespaceTestHost;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.ContinuousPing;
+import io.wgfabric.simulation.internal.machine.Durations;
+import io.wgfabric.simulation.internal.machine.ParallelTaskRunner;
+import io.wgfabric.simulation.internal.machine.TestFileUtils;
+import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -38,9 +38,9 @@ final class GatewayFailoverTest extends NamespaceTestBase {
      */
     private static final Address FLOATING_IP = Address.parse("203.0.113.1");
 
-    private final FabricNode db = addPeer("db");
-    private final FabricNode firstGateway = addHub("gw-1");
-    private final FabricNode secondGateway = addHub("gw-2");
+    private final NodeDriver db = addPeer("db");
+    private final NodeDriver firstGateway = addHub("gw-1");
+    private final NodeDriver secondGateway = addHub("gw-2");
     private final NamespaceTestHost oldServer = addHost("old");
     private final List<NamespaceTestHost> devices =
             IntStream.range(0, DEVICES).mapToObj(n -> addHost("phone-" + n)).toList();
@@ -49,8 +49,8 @@ final class GatewayFailoverTest extends NamespaceTestBase {
         super(1, "scenario", "devices", "median outage", "max outage");
     }
 
-    private FabricNode addHub(String name) {
-        FabricNode hub = addPeer(name);
+    private NodeDriver addHub(String name) {
+        NodeDriver hub = addPeer(name);
         hub.runCli("peer", "advertise-routes", "hub");
         cluster.runCliJson("node", "hub", name);
         return hub;
@@ -101,7 +101,7 @@ final class GatewayFailoverTest extends NamespaceTestBase {
         ParallelTaskRunner.map(devices, device -> device.awaitPing(target));
     }
 
-    private void restartGateway(FabricNode gateway) {
+    private void restartGateway(NodeDriver gateway) {
         gateway.restart();
         gateway.machine().awaitPing(db.v4());
     }

@@ -6,15 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.scale.support.NamespaceTestBase;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.ContinuousPing;
-import io.wgfabric.simulation.machine.Durations;
-import io.wgfabric.simulation.machine.ExternalCommandRunner;
-import io.wgfabric.simulation.machine.ParallelTaskRunner;
-import io.wgfabric.simulation.machine.TestFileUtils;
-import io.wgfabric.simulation.netns.NamespaceTestHost;
-import io.wgfabric.simulation.netns.NatRouter;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.Await;
+import io.wgfabric.simulation.internal.machine.ContinuousPing;
+import io.wgfabric.simulation.internal.machine.Durations;
+import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
+import io.wgfabric.simulation.internal.machine.ParallelTaskRunner;
+import io.wgfabric.simulation.internal.machine.TestFileUtils;
+import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
+import io.wgfabric.simulation.internal.netns.NatRouter;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -45,7 +45,7 @@ abstract class MigrationTestBase extends NamespaceTestBase {
     final NamespaceTestHost lan = network.addBehind(server, "lan", "192.168.1.2");
     final NamespaceTestHost internet = network.add("internet", "192.0.2.80");
     final Path file = server.disk().resolve("wg0.conf");
-    final FabricNode gateway;
+    final NodeDriver gateway;
 
     /** The tunnel addresses of the server and of each client that has one, as WireGuard reports them. */
     final Map<NamespaceTestHost, List<Address>> addresses = new LinkedHashMap<>();
@@ -266,7 +266,7 @@ abstract class MigrationTestBase extends NamespaceTestBase {
             for t in iptables ip6tables; do $t -P INPUT ACCEPT; $t -P FORWARD ACCEPT; $t -F; $t -t nat -F; done
             [ ! -e /run/dnsmasq.pid ] || kill $(cat /run/dnsmasq.pid); rm -f /run/dnsmasq.pid""", file);
         // This resets the limit on how often one node may change its routes.
-        FabricNode manager = cluster.manager();
+        NodeDriver manager = cluster.manager();
         manager.kill();
         manager.restart();
         awaitAgent();

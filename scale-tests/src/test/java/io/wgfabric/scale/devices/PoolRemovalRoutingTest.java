@@ -1,8 +1,8 @@
 package io.wgfabric.scale.devices;
 
 import io.wgfabric.scale.support.NamespaceTestBase;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.netns.NamespaceTestHost;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -17,8 +17,8 @@ final class PoolRemovalRoutingTest extends NamespaceTestBase {
 
     @Test
     void agentsDropThePoolAndHubKeepsForwarding() {
-        FabricNode manager = cluster.manager();
-        FabricNode hub = addPeer("hub");
+        NodeDriver manager = cluster.manager();
+        NodeDriver hub = addPeer("hub");
         manager.runCli("ipam", "add-pool", POOL);
         await("routes to the pool", () -> usesPool(manager) && usesPool(hub));
         hub.runCli("peer", "advertise-routes", "hub");
@@ -33,7 +33,7 @@ final class PoolRemovalRoutingTest extends NamespaceTestBase {
         laptop.awaitPing(manager.v4());
     }
 
-    private static boolean usesPool(FabricNode node) {
+    private static boolean usesPool(NodeDriver node) {
         return node.runChecked("sh", "-ec", "ip route show table all; ip rule; nft list ruleset")
                 .out()
                 .contains("10.8.0.");

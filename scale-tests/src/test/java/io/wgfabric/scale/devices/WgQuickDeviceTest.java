@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.support.NamespaceTestBase;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.TestFileUtils;
-import io.wgfabric.simulation.netns.NamespaceTestHost;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.TestFileUtils;
+import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -25,11 +25,11 @@ final class WgQuickDeviceTest extends NamespaceTestBase {
     private static final String PUBLIC_DNS = "192.0.2.53";
     private static final int PORT = 5432;
 
-    private final FabricNode db = addPeer("db");
+    private final NodeDriver db = addPeer("db");
     private final Address printer = addHostBehind(db, "10.3.1.2");
     private final NamespaceTestHost phone = addHost("phone");
     private final Address phoneAddress;
-    private final FabricNode gateway;
+    private final NodeDriver gateway;
 
     WgQuickDeviceTest() {
         super(1, "scenario", "result");
@@ -50,7 +50,7 @@ final class WgQuickDeviceTest extends NamespaceTestBase {
     }
 
     private void awaitReachesAll(NamespaceTestHost device) {
-        FabricNode manager = cluster.manager();
+        NodeDriver manager = cluster.manager();
         await(
                 device + " to reach all addresses",
                 () -> device.reaches(

@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.support.NamespaceTestBase;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.TestFileUtils;
-import io.wgfabric.simulation.netns.NamespaceTestHost;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.TestFileUtils;
+import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import java.util.List;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
@@ -30,9 +30,9 @@ final class DnsClientsTest extends NamespaceTestBase {
     private static final String DIG = "dig +short +time=2 +tries=1";
     private static final List<String> TRANSPORTS = List.of("+notcp", "+tcp");
 
-    private final FabricNode db = addPeer("db");
-    private final FabricNode router = addPeerWithPublicDns("router");
-    private final FabricNode gateway = addPeerWithPublicDns("gw");
+    private final NodeDriver db = addPeer("db");
+    private final NodeDriver router = addPeerWithPublicDns("router");
+    private final NodeDriver gateway = addPeerWithPublicDns("gw");
     private final NamespaceTestHost lanHost = network.addBehind(router.host(), "lan", "10.3.1.2");
     private final NamespaceTestHost device = addHost("shop");
     private final NamespaceTestHost deviceLanHost = network.addBehind(device, "till", "10.7.1.2");
@@ -96,7 +96,7 @@ final class DnsClientsTest extends NamespaceTestBase {
         wgQuickUp(device, device.disk().resolve("shop.conf"));
     }
 
-    private FabricNode addPeerWithPublicDns(String name) {
+    private NodeDriver addPeerWithPublicDns(String name) {
         NamespaceTestHost host = addHost(name);
         host.installPackage("unbound");
         host.sh("echo nameserver $1 >/etc/resolv.conf", PUBLIC_DNS);

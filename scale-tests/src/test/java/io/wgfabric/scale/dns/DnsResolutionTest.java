@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.scale.support.NamespaceTestBase;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
-import io.wgfabric.simulation.machine.Durations;
-import io.wgfabric.simulation.netns.NamespaceTestHost;
+import io.wgfabric.simulation.internal.cluster.JavaCommandLineBuilder;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.Durations;
+import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.Collection;
@@ -30,8 +30,8 @@ final class DnsResolutionTest extends NamespaceTestBase {
     private static final int RECORDS = 990;
     private static final String PUBLIC_DNS = "192.0.2.53";
 
-    private final FabricNode db = addPeer("db");
-    private final Map<String, FabricNode> nodes = new TreeMap<>();
+    private final NodeDriver db = addPeer("db");
+    private final Map<String, NodeDriver> nodes = new TreeMap<>();
 
     DnsResolutionTest() {
         super(2, "resolver", "managers", "program", "names", "ms per name, including startup");
@@ -51,14 +51,14 @@ final class DnsResolutionTest extends NamespaceTestBase {
     }
 
     /** Returns the nodes whose resolver forwards queries to the agent. */
-    private List<FabricNode> nodesUsingAgentDns() {
+    private List<NodeDriver> nodesUsingAgentDns() {
         return nodes.values().stream()
                 .filter(node -> node != nodes.get("libc-bin"))
                 .toList();
     }
 
-    private static void awaitOutput(Collection<FabricNode> hosts, String command, Object expected) {
-        for (FabricNode node : hosts) {
+    private static void awaitOutput(Collection<NodeDriver> hosts, String command, Object expected) {
+        for (NodeDriver node : hosts) {
             await(
                     command + " on " + node + " to print '" + expected + "'",
                     () -> node.host().sh(command + " | sed '$!d; s/ .*//'").equals(expected.toString()));
@@ -75,7 +75,7 @@ final class DnsResolutionTest extends NamespaceTestBase {
     @Order(1)
     @Test
     void dnsTracksJoinRenameAndRemoval() {
-        FabricNode late = addPeer("late");
+        NodeDriver late = addPeer("late");
         awaitOutput(nodes.values(), "getent ahostsv4 late", late.v4());
         awaitOutput(nodesUsingAgentDns(), "dig +short AAAA late.fabric.internal", late.v6());
         late.overlayAddresses()
@@ -94,7 +94,7 @@ final class DnsResolutionTest extends NamespaceTestBase {
     @Test
     void nodeNameDoesNotShadowSearchDomain() {
         assertVaultIsNotShadowed();
-        FabricNode vault = addPeer("vault");
+        NodeDriver vault = addPeer("vault");
         awaitOutput(nodes.values(), "getent ahostsv4 vault.fabric.internal", vault.v4());
         // Names are checked in order, so the agents have decided on the first once they publish the second.
         cluster.runCliJson("node", "approve", "vault");
@@ -142,7 +142,7 @@ final class DnsResolutionTest extends NamespaceTestBase {
                         .sendWithRetry("POST", "/v1/dns/records", Map.of("name", "r" + n, "target", "db")));
         awaitOutput(nodes.values(), "getent ahostsv4 r" + (RECORDS - 1), db.v4());
         resolveAllRecords("up");
-        cluster.managers().forEach(FabricNode::kill);
+        cluster.managers().forEach(NodeDriver::kill);
         resolveAllRecords("down");
         cluster.restart(cluster.managers());
     }
@@ -158,7 +158,7 @@ final class DnsResolutionTest extends NamespaceTestBase {
                 db.v4());
         assertVaultIsNotShadowed();
         awaitOutput(nodesUsingAgentDns(), "getent ahostsv4 db.fabric.internal", db.v4());
-        cluster.managers().forEach(FabricNode::kill);
+        cluster.managers().forEach(NodeDriver::kill);
         awaitOutput(nodesUsingAgentDns(), "getent ahostsv4 db.fabric.internal", db.v4());
         cluster.restart(cluster.managers());
     }
@@ -166,7 +166,7 @@ final class DnsResolutionTest extends NamespaceTestBase {
     @Order(5)
     @Test
     void hostsFileEntriesSurviveAgentCrash() {
-        nodes.values().forEach(FabricNode::kill);
+        nodes.values().forEach(NodeDriver::kill);
         awaitOutput(nodes.values(), "getent ahostsv4 m1", cluster.manager().v4());
     }
 

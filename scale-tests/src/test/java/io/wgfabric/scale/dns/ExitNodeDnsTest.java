@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.support.NamespaceTestBase;
-import io.wgfabric.simulation.cluster.FabricCluster;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.netns.NamespaceTestHost;
+import io.wgfabric.simulation.internal.cluster.ClusterDriver;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -31,15 +31,15 @@ final class ExitNodeDnsTest extends NamespaceTestBase {
     private static final Address LOCAL_DNS_V6 = Address.parse("2001:db8:53::1");
 
     private final NamespaceTestHost localDns = network.add("local", "192.0.2.53");
-    private final Map<String, FabricNode> peers = new TreeMap<>();
-    private final FabricNode manager = cluster.createNode(NodeRole.MGMT);
-    private final FabricNode exitNode;
-    private final FabricNode plain;
+    private final Map<String, NodeDriver> peers = new TreeMap<>();
+    private final NodeDriver manager = cluster.createNode(NodeRole.MGMT);
+    private final NodeDriver exitNode;
+    private final NodeDriver plain;
     private int queryCount;
     private boolean deselected;
 
     ExitNodeDnsTest() {
-        super(FabricCluster.of(1, 0).withRoutedNetwork().startEmpty());
+        super(ClusterDriver.of(1, 0).withRoutedNetwork().startEmpty());
         manager.host().setHostsEntry(MANAGER, manager.address());
         manager.launch(null, "--advertise", MANAGER);
         manager.awaitReady();
@@ -80,11 +80,11 @@ final class ExitNodeDnsTest extends NamespaceTestBase {
         return label + ++queryCount + ".test.";
     }
 
-    private String dig(FabricNode node, String options) {
+    private String dig(NodeDriver node, String options) {
         return node.host().sh("dig +short +time=2 +tries=1 $1 $2 | grep -v '^;' || :", options, newName("private"));
     }
 
-    private void awaitAnswer(FabricNode peer, String label, String answer) {
+    private void awaitAnswer(NodeDriver peer, String label, String answer) {
         await(
                 peer + " to get the answer " + answer,
                 () -> lookUp(peer.host(), label).equals(answer));
@@ -119,7 +119,7 @@ final class ExitNodeDnsTest extends NamespaceTestBase {
     @Test
     void resolverUsesAgentIfItsQueriesCannotBeRedirected() {
         for (String resolver : List.of("systemd-resolved", "network-manager")) {
-            FabricNode peer = Objects.requireNonNull(peers.get(resolver));
+            NodeDriver peer = Objects.requireNonNull(peers.get(resolver));
             peer.host()
                     .nft(
                             "table inet lab-block { chain out { type filter hook output priority -200; ip daddr %s reject; }; }"
@@ -151,7 +151,7 @@ final class ExitNodeDnsTest extends NamespaceTestBase {
     @Test
     void onlyManagerNameResolvesWhileExitNodeIsDown() {
         exitNode.host().powerOff();
-        for (FabricNode peer : peers.values()) {
+        for (NodeDriver peer : peers.values()) {
             assertEquals("", lookUp(peer.host(), "private"));
             peer.host().sh("resolvectl flush-caches || :");
             await(

@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.support.NamespaceTestBase;
-import io.wgfabric.simulation.cluster.FabricCluster;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.netns.NamespaceTestHost;
+import io.wgfabric.simulation.internal.cluster.ClusterDriver;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -23,12 +23,12 @@ import org.junit.jupiter.api.function.Executable;
 final class HostNameConflictTest extends NamespaceTestBase {
     private static final String DNS_SERVER = "192.0.2.53";
 
-    private final FabricNode manager = cluster.createNode(NodeRole.MGMT);
+    private final NodeDriver manager = cluster.createNode(NodeRole.MGMT);
     private final NamespaceTestHost dnsServer = network.add("dns", DNS_SERVER);
-    private final FabricNode peer;
+    private final NodeDriver peer;
 
     HostNameConflictTest() {
-        super(FabricCluster.of(1, 2).withRoutedNetwork().startEmpty());
+        super(ClusterDriver.of(1, 2).withRoutedNetwork().startEmpty());
         dnsServer.sh(
                 "echo $1 m1 >/run/names; dnsmasq -R -h -H /run/names -u root -x /run/dnsmasq.pid --address=/#/",
                 manager.address());
@@ -46,7 +46,7 @@ final class HostNameConflictTest extends NamespaceTestBase {
         return host;
     }
 
-    private static Set<Address> resolve(FabricNode node, String name) {
+    private static Set<Address> resolve(NodeDriver node, String name) {
         return node.host()
                 .sh("(getent ahosts $1; getent hosts $1 || :) | cut -d' ' -f1", name)
                 .lines()
@@ -54,7 +54,7 @@ final class HostNameConflictTest extends NamespaceTestBase {
                 .collect(Collectors.toSet());
     }
 
-    private static void awaitAddresses(FabricNode node, String name, Address... expected) {
+    private static void awaitAddresses(NodeDriver node, String name, Address... expected) {
         await(
                 name + " to resolve to " + List.of(expected) + " on " + node,
                 () -> resolve(node, name).equals(Set.of(expected)));
@@ -65,7 +65,7 @@ final class HostNameConflictTest extends NamespaceTestBase {
     void nodeDoesNotAddAddressesToHostsFileEntry() {
         Address own = Address.parse("127.0.0.5");
         manager.host().sh("echo $1 postgres >>/etc/hosts", own);
-        FabricNode node = cluster.addPeer(useDnsServer(addHost("postgres")));
+        NodeDriver node = cluster.addPeer(useDnsServer(addHost("postgres")));
         awaitAddresses(peer, "postgres", node.v4(), node.v6());
         awaitAddresses(manager, "postgres.fabric.internal", node.v4(), node.v6());
         assertEquals(Set.of(own), resolve(manager, "postgres"));
@@ -130,7 +130,7 @@ final class HostNameConflictTest extends NamespaceTestBase {
     @Test
     void rejectsOverlayAddressAsEndpoint() {
         assertFails("inside the overlay", () -> manager.runCli("device", "gateways", "m1", "--host", manager.v4()));
-        FabricNode node = cluster.createNode(NodeRole.PEER, useDnsServer(addHost("b")));
+        NodeDriver node = cluster.createNode(NodeRole.PEER, useDnsServer(addHost("b")));
         node.launch(cluster.peerToken(), "--advertise", peer.v4().toString());
         assertFails("is an overlay address", node::awaitReady);
     }
@@ -142,7 +142,7 @@ final class HostNameConflictTest extends NamespaceTestBase {
         // A stale entry in the hosts file maps the short name to the manager's overlay address.
         manager.host().sh("sed 's/ m1.fabric.internal$/& m1/' /etc/hosts >/run/hosts; cat /run/hosts >/etc/hosts");
         manager.restart();
-        FabricNode late = cluster.addPeer(useDnsServer(addHost("late")));
+        NodeDriver late = cluster.addPeer(useDnsServer(addHost("late")));
         assertTrue(late.host().sh("wg show wgf0 endpoints").contains(manager.address() + ":"));
         assertEquals(Set.of(manager.address()), resolve(manager, "m1"));
         assertEquals(Set.of(manager.address()), resolve(late, "m1"));

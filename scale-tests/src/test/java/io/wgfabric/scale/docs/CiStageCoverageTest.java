@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
  */
 final class CiStageCoverageTest {
     private static final Path ROOT = Path.of("..");
+    private static final Path BENCHMARKS = ROOT.resolve("scale-tests/src/test/java/io/wgfabric/scale/bench");
     private static final Pattern TEST_METHOD =
             Pattern.compile("@[\\w.]*\\b(Test|ParameterizedTest|RepeatedTest|TestFactory|TestTemplate)\\b");
 
@@ -77,11 +78,8 @@ final class CiStageCoverageTest {
     @Test
     void everyBenchmarkHasAStage() {
         Set<String> benchmarks = new TreeSet<>();
-        for (Path file : list(ROOT.resolve("scale-tests/src/main/java/io/wgfabric/scale/bench"))) {
-            // The other main classes in this package are servers and clients that the benchmarks start.
-            if (Files.isRegularFile(file)
-                    && read(file).contains("void main(")
-                    && read(file).matches("(?s).*(BenchmarkRun\\.begin\\(|\\bMarkdownTable\\b).*")) {
+        for (Path file : list(BENCHMARKS)) {
+            if (isBenchmark(file)) {
                 benchmarks.add(name(file).replace(".java", ""));
             }
         }
@@ -89,16 +87,19 @@ final class CiStageCoverageTest {
         assertContainsAll(matches("(?m)^ +bench (\\w+)", stages), benchmarks, "benchmarks without a stage");
     }
 
-    /**
-     * Checks that every main class in the test sources is used by other test code. CI never calls such a class
-     * directly, so a benchmark there must be a tagged test.
-     */
+    private static boolean isBenchmark(Path file) {
+        return file.startsWith(BENCHMARKS) && name(file).endsWith("Benchmark.java");
+    }
+
+    /** Checks that other test code uses every main class in the test sources, except benchmarks, which CI starts. */
     @Test
     void everyMainClassInTestSourcesIsUsed() {
         for (Path module : modules) {
             List<Path> sources = testSources(module);
             for (Path program : sources) {
-                if (!name(program).endsWith("Test.java") && read(program).contains("void main(")) {
+                if (!name(program).endsWith("Test.java")
+                        && !isBenchmark(program)
+                        && read(program).contains("void main(")) {
                     Pattern use = Pattern.compile("\\b" + name(program).replace(".java", "") + "[.(]");
                     assertTrue(
                             sources.stream()

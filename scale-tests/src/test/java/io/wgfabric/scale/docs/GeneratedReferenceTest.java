@@ -12,7 +12,7 @@ import io.wgfabric.manager.internal.server.ReplicatedLogFactory;
 import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.node.AgentLauncher;
-import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.internal.machine.Await;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

@@ -58,8 +58,7 @@ final class ReferencePagesTest {
         Stream<String> inJava = RepositoryFiles.list(ROOT).stream()
                 .filter(file -> ROOT.relativize(file)
                         .toString()
-                        .matches(
-                                "((fabric-\\w+|javalin-adapter)/src/main|simulation/src/main/.*/lab|deploy)/.*\\.java"))
+                        .matches("((fabric-\\w+|javalin-adapter)/src/main|deploy)/.*\\.java"))
                 .flatMap(file -> settingsInJava(RepositoryFiles.read(file)));
         Stream<String> inScripts = SCRIPTS.stream()
                 .flatMap(script -> find("\\$\\{?(FABRIC_\\w+)", RepositoryFiles.read(ROOT.resolve(script))));

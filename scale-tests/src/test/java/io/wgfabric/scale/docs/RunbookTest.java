@@ -8,7 +8,7 @@ import io.wgfabric.scale.docs.MarkdownCommandParser.Renumber;
 import io.wgfabric.scale.docs.MarkdownCommandParser.Setup;
 import io.wgfabric.scale.docs.MarkdownCommandParser.Step;
 import io.wgfabric.scale.docs.ShellTranscriptRunner.StepResult;
-import io.wgfabric.simulation.machine.TestClusterException;
+import io.wgfabric.simulation.TestClusterException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

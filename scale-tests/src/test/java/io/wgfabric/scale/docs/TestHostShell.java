@@ -1,10 +1,10 @@
 package io.wgfabric.scale.docs;
 
-import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.ExternalCommandRunner;
-import io.wgfabric.simulation.machine.TestClusterException;
-import io.wgfabric.simulation.machine.TestFileUtils;
-import io.wgfabric.simulation.netns.NamespaceTestHost;
+import io.wgfabric.simulation.TestClusterException;
+import io.wgfabric.simulation.internal.machine.Await;
+import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
+import io.wgfabric.simulation.internal.machine.TestFileUtils;
+import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;

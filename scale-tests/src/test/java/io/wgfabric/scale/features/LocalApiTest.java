@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.scale.support.NamespaceTestBase;
-import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
@@ -17,15 +17,15 @@ final class LocalApiTest extends NamespaceTestBase {
     private static final int ROOT = 0;
     private static final int NOBODY = 65534;
 
-    private final FabricNode manager = cluster.managers().get(0);
-    private final FabricNode web = addPeer("web");
+    private final NodeDriver manager = cluster.managers().get(0);
+    private final NodeDriver web = addPeer("web");
 
     LocalApiTest() {
         super(1, "event", "takes effect after");
         cluster.awaitMesh().requireComplete();
     }
 
-    private static void assertStatusMatches(FabricNode node, String regex) {
+    private static void assertStatusMatches(NodeDriver node, String regex) {
         String status = node.runCli("peer", "status", "--probe");
         assertTrue(Pattern.compile(regex, Pattern.DOTALL).matcher(status).find(), status);
     }

@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.support.NamespaceTestBase;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.TestFileUtils;
-import io.wgfabric.simulation.netns.NamespaceTestHost;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.TestFileUtils;
+import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -33,9 +33,9 @@ final class NetworkFeaturesSmokeTest extends NamespaceTestBase {
 
     private static final String NO_CONNECTION = "";
 
-    private final FabricNode web = addPeer("web");
-    private final FabricNode db = addPeer("db");
-    private final FabricNode laptop = addPeer("laptop");
+    private final NodeDriver web = addPeer("web");
+    private final NodeDriver db = addPeer("db");
+    private final NodeDriver laptop = addPeer("laptop");
 
     NetworkFeaturesSmokeTest() {
         super(1, "event", "takes effect after");
@@ -56,26 +56,26 @@ final class NetworkFeaturesSmokeTest extends NamespaceTestBase {
     }
 
     /** Adds a server that only the given node can reach. */
-    private Address serverBehind(FabricNode router, String name, String address) {
+    private Address serverBehind(NodeDriver router, String name, String address) {
         NamespaceTestHost server = network.addBehind(router.host(), name, address);
         listen(server, HTTP);
         return server.address();
     }
 
     /** Returns the source address that the server saw, or {@link #NO_CONNECTION}. */
-    private static String connect(FabricNode client, Object server, int port) {
+    private static String connect(NodeDriver client, Object server, int port) {
         return client.run("timeout", "2", "bash", "-c", "cat </dev/tcp/" + server + "/" + port)
                 .out()
                 .strip();
     }
 
-    private static Duration awaitConnection(FabricNode client, Object server, int port, Object expectedSource) {
+    private static Duration awaitConnection(NodeDriver client, Object server, int port, Object expectedSource) {
         return await(
                 "%s to connect to %s:%d from %s".formatted(client, server, port, expectedSource),
                 () -> connect(client, server, port).equals(expectedSource.toString()));
     }
 
-    private static Duration awaitNoConnection(FabricNode client, Object server, int port) {
+    private static Duration awaitNoConnection(NodeDriver client, Object server, int port) {
         return await(
                 "connections from %s to %s:%d to fail".formatted(client, server, port),
                 () -> connect(client, server, port).equals(NO_CONNECTION));
@@ -152,7 +152,7 @@ final class NetworkFeaturesSmokeTest extends NamespaceTestBase {
         table.addRow("policy reverted", awaitConnection(laptop, db.v4(), POSTGRES, laptop.v4()));
     }
 
-    private void assertAccess(boolean allowed, FabricNode client, int port) {
+    private void assertAccess(boolean allowed, NodeDriver client, int port) {
         String explain = "/v1/policy/explain?from=%s&to=%s&port=tcp/%d".formatted(client, db.v4(), port);
         assertEquals(allowed, policyAllows(explain), explain);
         if (allowed) {
@@ -196,8 +196,8 @@ final class NetworkFeaturesSmokeTest extends NamespaceTestBase {
 
         cluster.runCliJson("node", "remove", laptop.name(), "--keep-token");
 
-        Predicate<FabricNode> hasKey =
-                node -> node.host().sh("wg show $1 peers", FabricNode.INTERFACE).contains(key);
+        Predicate<NodeDriver> hasKey =
+                node -> node.host().sh("wg show $1 peers", NodeDriver.INTERFACE).contains(key);
         Duration removalTime = await(
                 "all nodes to remove the laptop's key",
                 () -> cluster.runningNodes().stream().noneMatch(hasKey));

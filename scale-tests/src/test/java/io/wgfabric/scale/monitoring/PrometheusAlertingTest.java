@@ -7,10 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.scale.support.NamespaceTestBase;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.Durations;
-import io.wgfabric.simulation.netns.NamespaceTestHost;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.Await;
+import io.wgfabric.simulation.internal.machine.Durations;
+import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -32,8 +32,8 @@ final class PrometheusAlertingTest extends NamespaceTestBase {
     private static final String ADDRESS = "127.0.0.1:9090";
 
     private final NamespaceTestHost monitor = addPeer("monitor").host();
-    private final FabricNode berlin = addPeer("router-berlin");
-    private final FabricNode paris = addPeer("router-paris");
+    private final NodeDriver berlin = addPeer("router-berlin");
+    private final NodeDriver paris = addPeer("router-paris");
 
     PrometheusAlertingTest() {
         super(3, "observed by Prometheus", "result");

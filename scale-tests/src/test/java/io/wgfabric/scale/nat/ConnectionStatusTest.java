@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.protocol.internal.wire.ProbeMessages;
 import io.wgfabric.scale.support.NamespaceTestBase;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.cluster.RestClient;
-import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.ExternalCommandRunner;
-import io.wgfabric.simulation.netns.NamespaceTestHost;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.cluster.RestClient;
+import io.wgfabric.simulation.internal.machine.Await;
+import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
+import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -31,9 +31,9 @@ final class ConnectionStatusTest extends NamespaceTestBase {
             }
             """;
 
-    private final FabricNode a = addPeer("a");
-    private final FabricNode b = addPeer("b");
-    private final FabricNode hotel;
+    private final NodeDriver a = addPeer("a");
+    private final NodeDriver b = addPeer("b");
+    private final NodeDriver hotel;
 
     ConnectionStatusTest() {
         super(2);
@@ -43,28 +43,28 @@ final class ConnectionStatusTest extends NamespaceTestBase {
         await("the TLS relays", () -> hotel.relayTransports().equals(Set.of("tls")));
     }
 
-    private static JsonNode entry(JsonNode list, FabricNode peer) {
+    private static JsonNode entry(JsonNode list, NodeDriver peer) {
         return list.valueStream()
                 .filter(item -> item.path("name").asString().equals(peer.name()))
                 .findFirst()
                 .orElseGet(JsonNodeFactory.instance::objectNode);
     }
 
-    private static String localPath(FabricNode node, FabricNode peer) {
+    private static String localPath(NodeDriver node, NodeDriver peer) {
         return entry(node.runCliJson("peer", "status").path("peers"), peer)
                 .path("path")
                 .asString();
     }
 
-    private JsonNode call(FabricNode manager, String method, String path, @Nullable Object body) {
+    private JsonNode call(NodeDriver manager, String method, String path, @Nullable Object body) {
         return Await.value(manager + " to answer " + path, () -> {
             RestClient.Response response = cluster.restClient().send(manager, method, path, "-", body);
             return response.status() == 200 ? Optional.of(RestClient.parseJson(response.body())) : Optional.empty();
         });
     }
 
-    private void awaitReported(FabricNode node, FabricNode peer, String path) {
-        for (FabricNode manager : cluster.managers()) {
+    private void awaitReported(NodeDriver node, NodeDriver peer, String path) {
+        for (NodeDriver manager : cluster.managers()) {
             await(manager + " to show " + node + " to " + peer + " as " + path, () -> {
                 JsonNode pairs = call(manager, "GET", "/v1/nodes/" + node.name() + "/tunnels", null);
                 return entry(pairs.path("items"), peer)
@@ -75,8 +75,8 @@ final class ConnectionStatusTest extends NamespaceTestBase {
         }
     }
 
-    private void awaitStatus(FabricNode node, String status, String cause) {
-        for (FabricNode manager : cluster.managers()) {
+    private void awaitStatus(NodeDriver node, String status, String cause) {
+        for (NodeDriver manager : cluster.managers()) {
             await(manager + " to show " + node + " as " + status, () -> {
                 JsonNode info = call(manager, "GET", "/v1/nodes/" + node.name(), null);
                 return info.path("status").asString().equals(status)
@@ -85,7 +85,7 @@ final class ConnectionStatusTest extends NamespaceTestBase {
         }
     }
 
-    private static String doctor(FabricNode host, String... nodes) {
+    private static String doctor(NodeDriver host, String... nodes) {
         return host.machine()
                 .runProgram(ExternalCommandRunner.args("doctor", List.of(nodes)))
                 .out()
@@ -100,7 +100,7 @@ final class ConnectionStatusTest extends NamespaceTestBase {
     @Order(1)
     void statusLeavesIdlePairsAlone() {
         assertEquals("idle", localPath(a, b));
-        assertContains(a.run("wg", "show", FabricNode.INTERFACE, "transfer").out(), b.publicKey() + "\t0\t0");
+        assertContains(a.run("wg", "show", NodeDriver.INTERFACE, "transfer").out(), b.publicKey() + "\t0\t0");
         awaitReported(a, b, "idle");
     }
 
@@ -112,7 +112,7 @@ final class ConnectionStatusTest extends NamespaceTestBase {
                 "a reaches b directly pair",
                 "b reaches a directly No problems found.");
         awaitReported(a, b, "direct");
-        for (FabricNode manager : cluster.managers()) {
+        for (NodeDriver manager : cluster.managers()) {
             JsonNode probe = call(manager, "POST", "/v1/nodes/a/probe", new ProbeMessages.ProbeRequest("b"));
             assertTrue(probe.path("reachable").asBoolean(), manager + ": " + probe);
         }
@@ -165,13 +165,13 @@ final class ConnectionStatusTest extends NamespaceTestBase {
     @Order(6)
     void nodeWithFailingBackendIsOfflineUntilItRecovers() {
         b.pause();
-        b.host().sh("ip link delete $1 && ip link add $1 type bridge", FabricNode.INTERFACE);
+        b.host().sh("ip link delete $1 && ip link add $1 type bridge", NodeDriver.INTERFACE);
         b.unpause();
         awaitStatus(b, "offline", "cannot pass traffic");
         assertContains(doctor(b), "node FAILED b is offline (cannot pass traffic");
         assertContains(doctor(cluster.manager(), "a", "b"), "b is offline (cannot pass traffic", "a is online");
 
-        b.runChecked("ip", "link", "delete", FabricNode.INTERFACE);
+        b.runChecked("ip", "link", "delete", NodeDriver.INTERFACE);
         awaitStatus(b, "online", "");
         await("the tunnel to recover", () -> a.reaches(b.v4()));
     }

@@ -6,11 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.support.NamespaceTestBase;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.ContinuousPing;
-import io.wgfabric.simulation.machine.PingStats;
-import io.wgfabric.simulation.machine.TestFileUtils;
-import io.wgfabric.simulation.netns.NatRouter;
+import io.wgfabric.simulation.PingStats;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.ContinuousPing;
+import io.wgfabric.simulation.internal.machine.TestFileUtils;
+import io.wgfabric.simulation.internal.netns.NatRouter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -37,13 +37,13 @@ final class EncryptedRelayTest extends NamespaceTestBase {
     private static final Duration GRID_PING_INTERVAL = PING_INTERVAL.multipliedBy(5);
     private static final String MARKER = "plaintext-marker";
 
-    private final FabricNode open = addPeer("public");
-    private final FabricNode cone1 = cluster.addPeer(addHostBehindNat("cone1", NatRouter.Mapping.INDEPENDENT));
-    private final FabricNode cone2 = cluster.addPeer(addHostBehindNat("cone2", NatRouter.Mapping.INDEPENDENT));
-    private final FabricNode symmetric1 = cluster.addPeer(addHostBehindNat("sym1", NatRouter.Mapping.DEPENDENT));
-    private final FabricNode symmetric2 = cluster.addPeer(addHostBehindNat("sym2", NatRouter.Mapping.DEPENDENT));
-    private final FabricNode noUdp = cluster.addPeer(withoutUdp(addHost("no-udp")));
-    private final FabricNode proxied = cluster.addPeer(behindProxy(withoutUdp(addHost("proxied"))));
+    private final NodeDriver open = addPeer("public");
+    private final NodeDriver cone1 = cluster.addPeer(addHostBehindNat("cone1", NatRouter.Mapping.INDEPENDENT));
+    private final NodeDriver cone2 = cluster.addPeer(addHostBehindNat("cone2", NatRouter.Mapping.INDEPENDENT));
+    private final NodeDriver symmetric1 = cluster.addPeer(addHostBehindNat("sym1", NatRouter.Mapping.DEPENDENT));
+    private final NodeDriver symmetric2 = cluster.addPeer(addHostBehindNat("sym2", NatRouter.Mapping.DEPENDENT));
+    private final NodeDriver noUdp = cluster.addPeer(withoutUdp(addHost("no-udp")));
+    private final NodeDriver proxied = cluster.addPeer(behindProxy(withoutUdp(addHost("proxied"))));
 
     EncryptedRelayTest() {
         super(2, "scenario", "result");
@@ -57,10 +57,10 @@ final class EncryptedRelayTest extends NamespaceTestBase {
     @Test
     @Order(1)
     void everyPairIsConnectedAndLosesNothingInKeyRotations() {
-        List<FabricNode> peers = cluster.peers();
+        List<NodeDriver> peers = cluster.peers();
         List<ContinuousPing> pings = new ArrayList<>();
         for (int i = 0; i < peers.size(); i++) {
-            for (FabricNode other : peers.subList(i + 1, peers.size())) {
+            for (NodeDriver other : peers.subList(i + 1, peers.size())) {
                 // The first packet must arrive too, but may take longer than the continuous ping waits.
                 peers.get(i).runChecked("ping", "-c1", "-W20", other.v4().toString());
                 pings.add(peers.get(i).startPing(other.v4(), GRID_PING_INTERVAL));
@@ -96,7 +96,7 @@ final class EncryptedRelayTest extends NamespaceTestBase {
                 .map(EncryptedRelayTest::startCapture)
                 .toList();
         String pattern = HexFormat.of().formatHex(MARKER.getBytes(StandardCharsets.US_ASCII));
-        for (FabricNode target : List.of(symmetric2, noUdp, proxied)) {
+        for (NodeDriver target : List.of(symmetric2, noUdp, proxied)) {
             symmetric1.runChecked(
                     "ping",
                     "-c10",
@@ -122,7 +122,7 @@ final class EncryptedRelayTest extends NamespaceTestBase {
         captures.forEach(Process::destroy);
     }
 
-    private static Process startCapture(FabricNode manager) {
+    private static Process startCapture(NodeDriver manager) {
         Process capture = manager.host()
                 .spawn(
                         Map.of(),
@@ -134,7 +134,7 @@ final class EncryptedRelayTest extends NamespaceTestBase {
         return capture;
     }
 
-    private static Path captureFile(FabricNode manager) {
+    private static Path captureFile(NodeDriver manager) {
         return manager.host().disk().resolve("capture.txt");
     }
 
@@ -150,7 +150,7 @@ final class EncryptedRelayTest extends NamespaceTestBase {
         Address printer = addHostBehind(symmetric2, "10.3.1.2");
         Address website = network.add("website", "93.184.216.34").address();
         advertiseAndApprove(symmetric2, "10.3.1.0/24,0.0.0.0/0");
-        for (FabricNode client : List.of(symmetric1, noUdp)) {
+        for (NodeDriver client : List.of(symmetric1, noUdp)) {
             await(
                     "the exit node to be selected",
                     () -> client.machine()
@@ -202,7 +202,7 @@ final class EncryptedRelayTest extends NamespaceTestBase {
     @Test
     @Order(6)
     void relayedPairsSurviveLossOfEitherManager() {
-        for (FabricNode manager : cluster.managers()) {
+        for (NodeDriver manager : cluster.managers()) {
             PingStats stats = symmetric1
                     .startPing(symmetric2.v4(), PING_INTERVAL)
                     .and(symmetric1.startPing(proxied.v4(), PING_INTERVAL))

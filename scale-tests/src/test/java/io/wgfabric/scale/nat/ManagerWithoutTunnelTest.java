@@ -2,10 +2,10 @@ package io.wgfabric.scale.nat;
 
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.scale.support.NamespaceTestBase;
-import io.wgfabric.simulation.cluster.FabricCluster;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.netns.NamespaceTestHost;
-import io.wgfabric.simulation.netns.NatRouter;
+import io.wgfabric.simulation.internal.cluster.ClusterDriver;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
+import io.wgfabric.simulation.internal.netns.NatRouter;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -14,17 +14,17 @@ import org.junit.jupiter.api.Test;
 @Tag("nat")
 final class ManagerWithoutTunnelTest extends NamespaceTestBase {
     ManagerWithoutTunnelTest() {
-        super(FabricCluster.of(1, 2).withRoutedNetwork().startEmpty(), "time to first ping reply");
+        super(ClusterDriver.of(1, 2).withRoutedNetwork().startEmpty(), "time to first ping reply");
     }
 
     @Test
     void existingPeerBehindNatConnectsToNewPeer() {
-        FabricNode manager = cluster.createNode(NodeRole.MGMT);
+        NodeDriver manager = cluster.createNode(NodeRole.MGMT);
         manager.launch(null, "--no-tunnel");
         await("the manager to become ready", () -> manager.machine().output().contains("is up."));
         NamespaceTestHost router = addHost("router");
         NatRouter.enable(router, NatRouter.Mapping.INDEPENDENT, 51_820);
-        FabricNode natPeer = cluster.createNode(NodeRole.PEER, network.addBehind(router, "hidden", "10.1.1.2"));
+        NodeDriver natPeer = cluster.createNode(NodeRole.PEER, network.addBehind(router, "hidden", "10.1.1.2"));
         natPeer.launch(cluster.peerToken());
         natPeer.awaitReady();
         table.addRow(cluster.addPeer(cluster.peerToken(), List.of()).machine().awaitPing(natPeer.v4()));

@@ -1,18 +1,18 @@
 package io.wgfabric.scale.nat;
 
-import static io.wgfabric.simulation.netns.NatRouter.Mapping.DEPENDENT;
-import static io.wgfabric.simulation.netns.NatRouter.Mapping.INDEPENDENT;
+import static io.wgfabric.simulation.internal.netns.NatRouter.Mapping.DEPENDENT;
+import static io.wgfabric.simulation.internal.netns.NatRouter.Mapping.INDEPENDENT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.support.NamespaceTestBase;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.PingStats;
-import io.wgfabric.simulation.netns.NamespaceTestHost;
-import io.wgfabric.simulation.netns.NatRouter;
-import io.wgfabric.simulation.netns.NatRouter.Mapping;
+import io.wgfabric.simulation.PingStats;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.Await;
+import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
+import io.wgfabric.simulation.internal.netns.NatRouter;
+import io.wgfabric.simulation.internal.netns.NatRouter.Mapping;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,8 +54,8 @@ final class NatTraversalTest extends NamespaceTestBase {
 
     /** Measures packet loss between two new peers while {@code event} runs. The second peer pings the first. */
     private PingStats connectPair(String scenario, NamespaceTestHost first, NamespaceTestHost second, Runnable event) {
-        FabricNode firstPeer = cluster.addPeer(first);
-        FabricNode secondPeer = cluster.addPeer(second);
+        NodeDriver firstPeer = cluster.addPeer(first);
+        NodeDriver secondPeer = cluster.addPeer(second);
         Duration firstReplyTime = second.awaitPing(firstPeer.v4());
         PingStats stats = secondPeer.startPing(firstPeer.v4()).measureDuring(event);
         table.addRow(scenario, firstReplyTime, isDirect(), stats);
@@ -64,7 +64,7 @@ final class NatTraversalTest extends NamespaceTestBase {
     }
 
     private boolean isDirect() {
-        List<FabricNode> pair = cluster.peers();
+        List<NodeDriver> pair = cluster.peers();
         return pair.get(0).isDirect(pair.get(1)) && pair.get(1).isDirect(pair.get(0));
     }
 
@@ -79,7 +79,7 @@ final class NatTraversalTest extends NamespaceTestBase {
         return () -> {
             awaitDirect();
             disruption.run();
-            List<FabricNode> pair = cluster.peers();
+            List<NodeDriver> pair = cluster.peers();
             pair.get(1).machine().awaitPing(pair.get(0).v4());
             awaitDirect();
         };
@@ -145,8 +145,8 @@ final class NatTraversalTest extends NamespaceTestBase {
 
     @Test
     void subnetIsReachableOnlyWhileApproved() {
-        FabricNode router = addPeer("router");
-        FabricNode client = addPeer("other");
+        NodeDriver router = addPeer("router");
+        NodeDriver client = addPeer("other");
         Address printer = addHostBehind(router, "10.3.1.2");
         advertiseAndApprove(router, "10.3.1.0/24");
         Duration firstReplyTime = client.machine().awaitPing(printer);

@@ -6,13 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.scale.support.NamespaceTestBase;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.ContinuousPing;
-import io.wgfabric.simulation.machine.Durations;
-import io.wgfabric.simulation.machine.ParallelTaskRunner;
-import io.wgfabric.simulation.netns.NamespaceTestHost;
-import io.wgfabric.simulation.netns.NatRouter;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.Await;
+import io.wgfabric.simulation.internal.machine.ContinuousPing;
+import io.wgfabric.simulation.internal.machine.Durations;
+import io.wgfabric.simulation.internal.machine.ParallelTaskRunner;
+import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
+import io.wgfabric.simulation.internal.netns.NatRouter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -45,12 +45,12 @@ final class OnDemandConnectionTest extends NamespaceTestBase {
 
     private static final Pattern ROUND_TRIP = Pattern.compile("time=([0-9.]+) ms");
 
-    private final FabricNode a = addPeer("a");
-    private final FabricNode b = addPeer("b");
-    private final FabricNode home = cluster.addPeer(addHostBehindNat("home", NatRouter.Mapping.INDEPENDENT));
-    private final FabricNode office = cluster.addPeer(addHostBehindNat("office", NatRouter.Mapping.INDEPENDENT));
-    private final FabricNode mobile = cluster.addPeer(addHostBehindNat("mobile", NatRouter.Mapping.DEPENDENT));
-    private final List<FabricNode> peers = List.of(a, b, home, office, mobile);
+    private final NodeDriver a = addPeer("a");
+    private final NodeDriver b = addPeer("b");
+    private final NodeDriver home = cluster.addPeer(addHostBehindNat("home", NatRouter.Mapping.INDEPENDENT));
+    private final NodeDriver office = cluster.addPeer(addHostBehindNat("office", NatRouter.Mapping.INDEPENDENT));
+    private final NodeDriver mobile = cluster.addPeer(addHostBehindNat("mobile", NatRouter.Mapping.DEPENDENT));
+    private final List<NodeDriver> peers = List.of(a, b, home, office, mobile);
     private final List<String> managerIds = cluster.managers().stream()
             .map(manager -> cluster.restClient()
                     .sendWithRetry("GET", "/v1/nodes/" + manager, null)
@@ -58,7 +58,7 @@ final class OnDemandConnectionTest extends NamespaceTestBase {
                     .asString())
             .toList();
 
-    private record Trial(FabricNode from, FabricNode to) {}
+    private record Trial(NodeDriver from, NodeDriver to) {}
 
     OnDemandConnectionTest() {
         super(2, "while idle", "first packets", "lost", "median", "slowest");
@@ -66,7 +66,7 @@ final class OnDemandConnectionTest extends NamespaceTestBase {
     }
 
     /** Managers do not count, because an agent keeps trying the overlay address of one that is down. */
-    private long activePeers(FabricNode node) {
+    private long activePeers(NodeDriver node) {
         return node.activeConnections().keySet().stream()
                 .filter(id -> !managerIds.contains(id))
                 .count();
@@ -77,16 +77,16 @@ final class OnDemandConnectionTest extends NamespaceTestBase {
     }
 
     /** An agent reports a connection with a delay, during which the pair would still seem idle. */
-    private void awaitActive(List<FabricNode> nodes) {
+    private void awaitActive(List<NodeDriver> nodes) {
         await(
                 "the agents to report their connections",
                 () -> nodes.stream().allMatch(node -> activePeers(node) >= nodes.size() - 1));
     }
 
-    private static List<Trial> allPairs(List<FabricNode> nodes, boolean reversed) {
+    private static List<Trial> allPairs(List<NodeDriver> nodes, boolean reversed) {
         List<Trial> trials = new ArrayList<>();
         for (int i = 0; i < nodes.size(); i++) {
-            for (FabricNode other : nodes.subList(i + 1, nodes.size())) {
+            for (NodeDriver other : nodes.subList(i + 1, nodes.size())) {
                 trials.add(reversed ? new Trial(other, nodes.get(i)) : new Trial(nodes.get(i), other));
             }
         }
@@ -151,7 +151,7 @@ final class OnDemandConnectionTest extends NamespaceTestBase {
     void idlePairsWakeAfterRestarts() {
         for (int round = 0; round < ROUNDS; round++) {
             awaitIdle();
-            FabricNode node = peers.get(round % peers.size());
+            NodeDriver node = peers.get(round % peers.size());
             String scenario = switch (round % 3) {
                 case 0 -> "nothing";
                 case 1 -> restartAgent(node);
@@ -162,19 +162,19 @@ final class OnDemandConnectionTest extends NamespaceTestBase {
         }
     }
 
-    private String restartAgent(FabricNode node) {
+    private String restartAgent(NodeDriver node) {
         node.kill();
         relaunch(node);
         return "kill -9 of the agent on " + node;
     }
 
     /** The other ends still have their sessions, which this node loses. */
-    private String reboot(FabricNode node) {
+    private String reboot(NodeDriver node) {
         node.kill();
-        node.runChecked("ip", "link", "delete", FabricNode.INTERFACE);
+        node.runChecked("ip", "link", "delete", NodeDriver.INTERFACE);
         relaunch(node);
         await("the sessions of " + node + " to be renewed", () -> {
-            String handshakes = node.run("wg", "show", FabricNode.INTERFACE, "latest-handshakes")
+            String handshakes = node.run("wg", "show", NodeDriver.INTERFACE, "latest-handshakes")
                     .out();
             return peers.stream().noneMatch(peer -> handshakes.contains(peer.publicKey() + "\t0"));
         });
@@ -182,7 +182,7 @@ final class OnDemandConnectionTest extends NamespaceTestBase {
         return "a reboot of " + node;
     }
 
-    private void relaunch(FabricNode node) {
+    private void relaunch(NodeDriver node) {
         List<Integer> oldPorts = node.agentPorts();
         node.restart();
         await("the new agent to configure WireGuard", () -> !node.agentPorts().equals(oldPorts));
@@ -221,13 +221,13 @@ final class OnDemandConnectionTest extends NamespaceTestBase {
     void keyRotationWakesNoIdlePair() {
         awaitIdle();
         // Peers are configured in the order of their keys, so all others follow this one.
-        FabricNode active = Stream.of(b, home, office, mobile)
+        NodeDriver active = Stream.of(b, home, office, mobile)
                 .min(Comparator.comparing(peer -> PublicKey.parse(peer.publicKey())))
                 .orElseThrow();
         try (ContinuousPing pings = a.startPing(active.v4(), Duration.ofMillis(200))) {
             pings.awaitReplies(5);
             cluster.rotateKeys(a);
-            List<String> contacted = a.runChecked("wg", "show", FabricNode.INTERFACE, "transfer")
+            List<String> contacted = a.runChecked("wg", "show", NodeDriver.INTERFACE, "transfer")
                     .out()
                     .lines()
                     .filter(line -> !line.endsWith("\t0"))
@@ -243,8 +243,8 @@ final class OnDemandConnectionTest extends NamespaceTestBase {
         NamespaceTestHost host = addHost("firewalled");
         host.nft(
                 "table inet guard { chain in { type filter hook input priority 0; iifname eth0 ct state new drop; }; }");
-        FabricNode firewalled = cluster.addPeer(host);
-        FabricNode newcomer = cluster.addPeer(addHostBehindNat("new", NatRouter.Mapping.INDEPENDENT));
+        NodeDriver firewalled = cluster.addPeer(host);
+        NodeDriver newcomer = cluster.addPeer(addHostBehindNat("new", NatRouter.Mapping.INDEPENDENT));
         awaitNatDetected(newcomer);
         assertTrue(receivesNetmapUpdate(cluster.peers()));
         awaitIdle();
@@ -252,7 +252,7 @@ final class OnDemandConnectionTest extends NamespaceTestBase {
         nats().forEach(NatRouter::forgetConnections);
         cluster.managers().forEach(manager -> manager.host().powerOff());
 
-        List<FabricNode> direct = List.of(a, b, home, office, newcomer, firewalled);
+        List<NodeDriver> direct = List.of(a, b, home, office, newcomer, firewalled);
         await(
                 "the peers to notice",
                 () -> direct.stream().allMatch(peer -> peer.relayTransports().equals(Set.of("none"))));

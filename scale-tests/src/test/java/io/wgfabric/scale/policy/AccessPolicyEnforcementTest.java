@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.support.NamespaceTestBase;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.TestFileUtils;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.TestFileUtils;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,7 +52,7 @@ final class AccessPolicyEnforcementTest extends NamespaceTestBase {
     private static final List<Integer> PORTS = List.of(22, 80, 631, 5432);
     private static final String DB_SUBNETS = "10.3.1.0/24,fd00:3::/64";
 
-    private record ConnectionProbe(FabricNode from, String to, Address address, int port) {
+    private record ConnectionProbe(NodeDriver from, String to, Address address, int port) {
         boolean isAllowed() {
             return ALLOWED.contains(from + " " + to + " " + port);
         }
@@ -62,10 +62,10 @@ final class AccessPolicyEnforcementTest extends NamespaceTestBase {
         }
     }
 
-    private final FabricNode web = addPeer("web");
-    private final FabricNode db = addPeer("db");
-    private final FabricNode laptop = addPeer("laptop");
-    private final List<FabricNode> nodes = List.of(cluster.manager(), web, db, laptop);
+    private final NodeDriver web = addPeer("web");
+    private final NodeDriver db = addPeer("db");
+    private final NodeDriver laptop = addPeer("laptop");
+    private final List<NodeDriver> nodes = List.of(cluster.manager(), web, db, laptop);
     private final List<ConnectionProbe> probes = new ArrayList<>();
 
     AccessPolicyEnforcementTest() {
@@ -96,7 +96,7 @@ final class AccessPolicyEnforcementTest extends NamespaceTestBase {
         return List.of(Address.parse(v4), Address.parse(v6Prefix + "2"));
     }
 
-    private void addProbes(String to, List<Address> addresses, List<FabricNode> sources) {
+    private void addProbes(String to, List<Address> addresses, List<NodeDriver> sources) {
         sources.forEach(from -> addresses.forEach(
                 address -> PORTS.forEach(port -> probes.add(new ConnectionProbe(from, to, address, port)))));
     }
@@ -113,8 +113,8 @@ final class AccessPolicyEnforcementTest extends NamespaceTestBase {
     @Order(1)
     @Test
     void allNodeNamesResolve() {
-        for (FabricNode node : nodes) {
-            for (FabricNode other : nodes) {
+        for (NodeDriver node : nodes) {
+            for (NodeDriver other : nodes) {
                 assertTrue(node.host().sh("getent ahostsv4 $1", other).startsWith(other.v4() + " "));
                 assertTrue(node.host()
                         .sh("getent ahostsv4 $1.fabric.internal", other)

@@ -8,12 +8,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.support.NamespaceTestBase;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.TestClusterException;
-import io.wgfabric.simulation.machine.TestFileUtils;
-import io.wgfabric.simulation.netns.NamespaceTestHost;
-import io.wgfabric.simulation.netns.NatRouter;
+import io.wgfabric.simulation.TestClusterException;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.Await;
+import io.wgfabric.simulation.internal.machine.TestFileUtils;
+import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
+import io.wgfabric.simulation.internal.netns.NatRouter;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
@@ -26,10 +26,10 @@ import org.junit.jupiter.api.Test;
 final class CompromisedRoleTest extends NamespaceTestBase {
     private static final int PORT = 5432;
 
-    private final FabricNode hub = cluster.manager();
-    private final FabricNode web = addPeer("web");
-    private final FabricNode db = addPeer("db");
-    private final FabricNode attacker = addPeer("attacker");
+    private final NodeDriver hub = cluster.manager();
+    private final NodeDriver web = addPeer("web");
+    private final NodeDriver db = addPeer("db");
+    private final NodeDriver attacker = addPeer("attacker");
     private final NamespaceTestHost phone = addHost("phone");
 
     CompromisedRoleTest() {
@@ -69,11 +69,11 @@ final class CompromisedRoleTest extends NamespaceTestBase {
         return delivered;
     }
 
-    private static boolean connects(FabricNode from, FabricNode to) {
+    private static boolean connects(NodeDriver from, NodeDriver to) {
         return from.host().isConnectionRefused(to.v4(), PORT);
     }
 
-    private Path copyDisk(FabricNode node) {
+    private Path copyDisk(NodeDriver node) {
         Path copy = node.host().disk().resolve("stolen");
         node.host().sh("cp -a $1 $2; rm -f $2/operator.json", node.host().dataDirectory(), copy);
         return copy;
@@ -83,7 +83,7 @@ final class CompromisedRoleTest extends NamespaceTestBase {
     @Order(0)
     @Test
     void offlineNodeKeepsItsAddressWhenAllManagersRestart() {
-        FabricNode laptop = cluster.addPeer(addHostBehindNat("laptop", NatRouter.Mapping.INDEPENDENT));
+        NodeDriver laptop = cluster.addPeer(addHostBehindNat("laptop", NatRouter.Mapping.INDEPENDENT));
         awaitNatDetected(laptop);
         Address address = laptop.v4();
         laptop.kill();

@@ -3,8 +3,8 @@ package io.wgfabric.scale.policy;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.policy.FlowDriver.Flow;
 import io.wgfabric.scale.support.NamespaceTestBase;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.netns.NamespaceTestHost;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -25,7 +25,7 @@ abstract class MultiSiteTestBase extends NamespaceTestBase {
 
     /** A host with one of its address pairs. {@code node} is the host of the node that it is, or is attached to. */
     record Party(NamespaceTestHost host, NamespaceTestHost node, Address v4, Address v6) {
-        static Party of(FabricNode node) {
+        static Party of(NodeDriver node) {
             return new Party(node.host(), node.host(), node.v4(), node.v6());
         }
 
@@ -75,7 +75,7 @@ abstract class MultiSiteTestBase extends NamespaceTestBase {
         }
     }
 
-    final FabricNode node(Party party) {
+    final NodeDriver node(Party party) {
         return cluster.node(party.node().name());
     }
 
@@ -83,7 +83,7 @@ abstract class MultiSiteTestBase extends NamespaceTestBase {
         setForwarding(host, forwarding.contains(host.name()));
         // UDP flows stay silent while a policy propagates.
         host.sh("sysctl -w net.netfilter.nf_conntrack_udp_timeout=120");
-        FabricNode node = cluster.addPeer(host);
+        NodeDriver node = cluster.addPeer(host);
         cluster.runCliJson("node", "tag", host.name(), "+" + host.name());
         return Party.of(node);
     }

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.policy.FlowDriver.Flow;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.netns.NamespaceTestHost;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -138,7 +138,7 @@ final class OverlayIsolationTest extends MultiSiteTestBase {
     @Order(5)
     @Test
     void explainConsidersOnlyExitNodesThatTheSourceCanUse() {
-        FabricNode exit = addPeer("exit");
+        NodeDriver exit = addPeer("exit");
         advertiseAndApprove(exit, "0.0.0.0/0");
         assertTrue(explainAllows(phone.v4(), internet.v4(), 81));
         try {
@@ -187,7 +187,7 @@ final class OverlayIsolationTest extends MultiSiteTestBase {
     @Test
     void nodeWithoutNftKeepsItsTunnelDownUnderAPolicy() {
         NamespaceTestHost host = addHost("bare");
-        FabricNode bare = cluster.addPeer(host);
+        NodeDriver bare = cluster.addPeer(host);
         peer.host().awaitPing(bare.v4());
         bare.kill();
         withoutNft(host);

@@ -1,11 +1,11 @@
 package io.wgfabric.scale.policy;
 
 import io.wgfabric.scale.support.NamespaceTestBase;
-import io.wgfabric.simulation.cluster.FabricCluster;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.Durations;
-import io.wgfabric.simulation.machine.TestFileUtils;
+import io.wgfabric.simulation.internal.cluster.ClusterDriver;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.Await;
+import io.wgfabric.simulation.internal.machine.Durations;
+import io.wgfabric.simulation.internal.machine.TestFileUtils;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -30,7 +30,7 @@ final class PolicyPropagationTest extends NamespaceTestBase {
 
     PolicyPropagationTest() {
         super(
-                FabricCluster.of(3, 0).withRoutedNetwork().start(),
+                ClusterDriver.of(3, 0).withRoutedNetwork().start(),
                 "peers",
                 "rules",
                 "command duration",
@@ -48,7 +48,7 @@ final class PolicyPropagationTest extends NamespaceTestBase {
         });
     }
 
-    private static Path monitorLog(FabricNode peer) {
+    private static Path monitorLog(NodeDriver peer) {
         return peer.host().disk().resolve("nft.log");
     }
 
@@ -70,7 +70,7 @@ final class PolicyPropagationTest extends NamespaceTestBase {
         checkLatency("policy of " + ruleCount + " rules reaches all peers", 20, times.get(PEERS - 1));
     }
 
-    private Instant awaitPolicyInstalled(FabricNode peer) {
+    private Instant awaitPolicyInstalled(NodeDriver peer) {
         Await.until(
                 peer + " to install the policy",
                 () -> TestFileUtils.read(monitorLog(peer), 0).contains(" " + port));

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.scale.support.NamespaceTestBase;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.TestFileUtils;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.TestFileUtils;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -17,28 +17,28 @@ import org.junit.jupiter.api.Test;
 final class SelfChosenNameTest extends NamespaceTestBase {
     private static final int PORT = 5432;
 
-    private final FabricNode manager = cluster.manager();
+    private final NodeDriver manager = cluster.manager();
 
     SelfChosenNameTest() {
         super(1, "event", "time");
     }
 
     /** Starts a peer with a token for any name, and waits until it has either given up or reached the manager. */
-    private FabricNode tryJoin(String name) {
-        FabricNode guest = cluster.createNode(NodeRole.PEER, addHost(name));
+    private NodeDriver tryJoin(String name) {
+        NodeDriver guest = cluster.createNode(NodeRole.PEER, addHost(name));
         guest.launch(cluster.peerToken());
         await(name + " to join or give up", () -> !guest.isRunning() || guest.reaches(manager.v4()));
         return guest;
     }
 
-    private static void assertOutput(FabricNode node, String expected) {
+    private static void assertOutput(NodeDriver node, String expected) {
         String output = node.tailOutput(10).toString();
         assertTrue(output.contains(expected), output);
     }
 
     @Test
     void reservedNameIsNotPublished() {
-        FabricNode guest = tryJoin("localhost");
+        NodeDriver guest = tryJoin("localhost");
 
         assertTrue(receivesNetmapUpdate(cluster.managers()));
         assertFalse(
@@ -54,13 +54,13 @@ final class SelfChosenNameTest extends NamespaceTestBase {
                 "rules: [{from: ['node:laptop-2'], to: ['*'], ports: [tcp/%d]}]".formatted(PORT));
         cluster.runCliJson("policy", "set", policy.toString());
 
-        FabricNode guest = tryJoin("laptop-2");
+        NodeDriver guest = tryJoin("laptop-2");
 
         assertFalse(guest.host().isConnectionRefused(manager.v4(), PORT), "the guest has the access of laptop-2");
         assertOutput(guest, "fabric token create --role peer --name laptop-2");
         assertEquals(1, cluster.runCliJson("node", "list").size());
 
-        FabricNode laptop = cluster.createNode(NodeRole.PEER, addHost("new-host"));
+        NodeDriver laptop = cluster.createNode(NodeRole.PEER, addHost("new-host"));
         laptop.launch(cluster.createToken(NodeRole.PEER, 1, "--name", "laptop-2"));
         table.addRow(
                 "named peer connects",

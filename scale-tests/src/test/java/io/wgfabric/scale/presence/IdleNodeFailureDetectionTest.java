@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.scale.support.NamespaceTestBase;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.ContinuousPing;
-import io.wgfabric.simulation.machine.Durations;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.Await;
+import io.wgfabric.simulation.internal.machine.ContinuousPing;
+import io.wgfabric.simulation.internal.machine.Durations;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -27,7 +27,7 @@ final class IdleNodeFailureDetectionTest extends NamespaceTestBase {
     private static final int PEERS = 18;
     private static final Duration WINDOW = Duration.ofSeconds(50);
 
-    private final List<FabricNode> peers = IntStream.rangeClosed(1, PEERS)
+    private final List<NodeDriver> peers = IntStream.rangeClosed(1, PEERS)
             .mapToObj(number -> addPeer("p" + number))
             .toList();
 
@@ -48,9 +48,9 @@ final class IdleNodeFailureDetectionTest extends NamespaceTestBase {
     }
 
     /** Returns the names of the nodes for which any of the managers reports a matching status. */
-    private Set<String> nodesWithStatus(List<FabricNode> managers, Predicate<String> status) {
+    private Set<String> nodesWithStatus(List<NodeDriver> managers, Predicate<String> status) {
         Set<String> names = new TreeSet<>();
-        for (FabricNode manager : managers) {
+        for (NodeDriver manager : managers) {
             for (JsonNode row :
                     cluster.restClient().get(manager, "/v1/nodes").orElseThrow().path("items")) {
                 if (status.test(row.path("status").asString())) {
@@ -61,7 +61,7 @@ final class IdleNodeFailureDetectionTest extends NamespaceTestBase {
         return names;
     }
 
-    private String lastSeen(FabricNode manager, FabricNode node) {
+    private String lastSeen(NodeDriver manager, NodeDriver node) {
         return cluster.restClient()
                 .get(manager, "/v1/nodes/" + node.name())
                 .orElseThrow()
@@ -93,12 +93,12 @@ final class IdleNodeFailureDetectionTest extends NamespaceTestBase {
     @Test
     @Order(2)
     void reportsDisconnectedAndFrozenNodesOffline() {
-        FabricNode disconnected = peers.get(0);
-        FabricNode frozen = peers.get(1);
+        NodeDriver disconnected = peers.get(0);
+        NodeDriver frozen = peers.get(1);
         disconnected.disconnect();
         frozen.pause();
         long startNanos = System.nanoTime();
-        for (FabricNode manager : cluster.managers()) {
+        for (NodeDriver manager : cluster.managers()) {
             await(
                     "p1 and p2 to be reported offline",
                     () -> nodesWithStatus(List.of(manager), "offline"::equals).equals(Set.of("p1", "p2")));
@@ -116,9 +116,9 @@ final class IdleNodeFailureDetectionTest extends NamespaceTestBase {
     @Test
     @Order(3)
     void restoresDeletedPeerEntryOnDemand() {
-        FabricNode source = peers.get(2);
-        FabricNode target = peers.get(3);
-        source.runChecked("wg", "set", FabricNode.INTERFACE, "peer", target.publicKey(), "remove");
+        NodeDriver source = peers.get(2);
+        NodeDriver target = peers.get(3);
+        source.runChecked("wg", "set", NodeDriver.INTERFACE, "peer", target.publicKey(), "remove");
         try (ContinuousPing pings = source.startPing(target.v4(), Duration.ofSeconds(1))) {
             Duration restoreTime = await("the deleted peer entry to be restored", () -> source.isDirect(target));
             table.addRow("time to restore a deleted peer entry", restoreTime);
@@ -131,11 +131,11 @@ final class IdleNodeFailureDetectionTest extends NamespaceTestBase {
     @Order(4)
     void peersStayOnlineWhenTheirManagerDisconnects() {
         // The peers watch the manager through which they joined.
-        FabricNode lostManager = cluster.managers().get(0);
-        List<FabricNode> survivors = cluster.managers().subList(1, 3);
+        NodeDriver lostManager = cluster.managers().get(0);
+        List<NodeDriver> survivors = cluster.managers().subList(1, 3);
         await("all nodes to be online", this::allOnline);
         // The worst moment: the peers have just answered a probe that the other managers do not know about.
-        FabricNode idlePeer = peers.get(PEERS - 1);
+        NodeDriver idlePeer = peers.get(PEERS - 1);
         String lastSeen = lastSeen(lostManager, idlePeer);
         Await.until(
                 "a probe to be answered", () -> !lastSeen(lostManager, idlePeer).equals(lastSeen));

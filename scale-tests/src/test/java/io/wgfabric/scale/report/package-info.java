@@ -1,4 +1,4 @@
-/** Tests of the HTML, JSON and histogram files of a test report. */
+/** Writes load test results as full latency histograms, a JSON summary and a self-contained HTML report. */
 @NullMarked
 package io.wgfabric.scale.report;
 

@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.support.NamespaceTestBase;
-import io.wgfabric.simulation.cluster.FabricCluster;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.Durations;
-import io.wgfabric.simulation.netns.NamespaceTestHost;
+import io.wgfabric.simulation.internal.cluster.ClusterDriver;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.Durations;
+import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,14 +23,14 @@ abstract class AbstractAddressChangeTest extends NamespaceTestBase {
 
     private static final String MANAGER_HOSTNAME = "managers.example";
 
-    private final FabricNode manager = cluster.createNode(NodeRole.MGMT);
+    private final NodeDriver manager = cluster.createNode(NodeRole.MGMT);
     private final List<NamespaceTestHost> hosts = List.of(manager.host(), addHost("a"), addHost("b"));
     private final boolean useHostname;
     private int addressChanges;
 
     AbstractAddressChangeTest(boolean useHostname) {
         super(
-                FabricCluster.of(1, 2).withRoutedNetwork().startEmpty(),
+                ClusterDriver.of(1, 2).withRoutedNetwork().startEmpty(),
                 "moved node",
                 "by hostname",
                 "full mesh, max",

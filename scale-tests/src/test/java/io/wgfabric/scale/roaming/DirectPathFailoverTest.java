@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.scale.support.NamespaceTestBase;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.ContinuousPing;
-import io.wgfabric.simulation.machine.Durations;
-import io.wgfabric.simulation.machine.PingStats;
+import io.wgfabric.simulation.PingStats;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.ContinuousPing;
+import io.wgfabric.simulation.internal.machine.Durations;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,8 +32,8 @@ final class DirectPathFailoverTest extends NamespaceTestBase {
             }
             """;
 
-    private final FabricNode a = addPeer("a");
-    private final FabricNode b = addPeer("b");
+    private final NodeDriver a = addPeer("a");
+    private final NodeDriver b = addPeer("b");
 
     DirectPathFailoverTest() {
         super(2, "blocked at", "outage", "direct path restored after", "pings during switchback");
@@ -44,7 +44,7 @@ final class DirectPathFailoverTest extends NamespaceTestBase {
     void activePairFailsOverToRelayWithinSeconds() {
         List<Duration> outages = new ArrayList<>();
         for (int round = 0; round < ROUNDS; round++) {
-            FabricNode blockingNode = round % 2 == 0 ? a : b;
+            NodeDriver blockingNode = round % 2 == 0 ? a : b;
             boolean incoming = round / 2 % 2 == 0;
             ContinuousPing failoverPings = a.startPing(b.v4(), PING_INTERVAL);
             failoverPings.awaitReplies(10);
@@ -78,14 +78,14 @@ final class DirectPathFailoverTest extends NamespaceTestBase {
                 0, a.startPing(b.v4()).measureDuring(() -> unblockDirectPath(b)).lost());
     }
 
-    private void blockDirectPath(FabricNode blockingNode, boolean incoming) {
+    private void blockDirectPath(NodeDriver blockingNode, boolean incoming) {
         String hook = incoming ? "prerouting" : "output";
-        FabricNode other = blockingNode == a ? b : a;
+        NodeDriver other = blockingNode == a ? b : a;
         blockingNode.host().nft(DROP_RULES.formatted(hook, incoming ? "saddr" : "daddr", other.address()));
         await("both peers to abandon the blocked direct path", () -> !a.isDirect(b) && !b.isDirect(a));
     }
 
-    private Duration unblockDirectPath(FabricNode blockingNode) {
+    private Duration unblockDirectPath(NodeDriver blockingNode) {
         blockingNode.host().nft("delete table inet lab-between");
         return awaitDirect();
     }

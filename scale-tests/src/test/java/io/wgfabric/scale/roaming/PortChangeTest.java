@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.scale.support.NamespaceTestBase;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.ContinuousPing;
-import io.wgfabric.simulation.netns.NatRouter;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.ContinuousPing;
+import io.wgfabric.simulation.internal.netns.NatRouter;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -21,8 +21,8 @@ final class PortChangeTest extends NamespaceTestBase {
 
     @Test
     void tunnelsFollowPortChangesThatSurviveRestarts() {
-        FabricNode manager = cluster.manager();
-        FabricNode peer = cluster.addPeer(addHostBehindNat("a", NatRouter.Mapping.INDEPENDENT));
+        NodeDriver manager = cluster.manager();
+        NodeDriver peer = cluster.addPeer(addHostBehindNat("a", NatRouter.Mapping.INDEPENDENT));
         String key = peer.publicKey();
 
         changePortUnderTraffic(peer, manager, 51_900);
@@ -48,7 +48,7 @@ final class PortChangeTest extends NamespaceTestBase {
         assertFalse(rules(manager).contains("goto"), rules(manager));
     }
 
-    private void changePortUnderTraffic(FabricNode node, FabricNode other, int port) {
+    private void changePortUnderTraffic(NodeDriver node, NodeDriver other, int port) {
         ContinuousPing pings = other.startPing(node.v4(), Duration.ofMillis(50));
         awaitDirect(other, node);
 
@@ -57,7 +57,7 @@ final class PortChangeTest extends NamespaceTestBase {
         assertEquals(port, listenPort(node));
         await(
                 "a direct path to the new port",
-                () -> other.run("wg", "show", FabricNode.INTERFACE, "endpoints")
+                () -> other.run("wg", "show", NodeDriver.INTERFACE, "endpoints")
                         .out()
                         .contains(":" + port));
         pings.awaitReplies(60);
@@ -67,17 +67,17 @@ final class PortChangeTest extends NamespaceTestBase {
         assertFalse(firewall.contains("51820"), firewall);
     }
 
-    private static void awaitDirect(FabricNode from, FabricNode to) {
+    private static void awaitDirect(NodeDriver from, NodeDriver to) {
         await("a direct path", () -> from.reaches(to.v4()) && from.isDirect(to));
     }
 
-    static int listenPort(FabricNode node) {
-        return Integer.parseInt(node.runChecked("wg", "show", FabricNode.INTERFACE, "listen-port")
+    static int listenPort(NodeDriver node) {
+        return Integer.parseInt(node.runChecked("wg", "show", NodeDriver.INTERFACE, "listen-port")
                 .out()
                 .strip());
     }
 
-    private static String rules(FabricNode node) {
+    private static String rules(NodeDriver node) {
         return node.runChecked("ip", "rule").out();
     }
 }

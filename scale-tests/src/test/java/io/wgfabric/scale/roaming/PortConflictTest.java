@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.scale.support.NamespaceTestBase;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.ExternalCommandRunner;
-import io.wgfabric.simulation.netns.NamespaceTestHost;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
+import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -24,7 +24,7 @@ final class PortConflictTest extends NamespaceTestBase {
     @Test
     void nodesAvoidThePortsOfOtherServers() {
         NamespaceTestHost host = addHostWithServers("a", 51_820, 51_831);
-        FabricNode peer = cluster.createNode(NodeRole.PEER, host);
+        NodeDriver peer = cluster.createNode(NodeRole.PEER, host);
         assertFails(
                 "cannot bind UDP port 51820",
                 host,
@@ -35,7 +35,7 @@ final class PortConflictTest extends NamespaceTestBase {
                 51_820);
         peer.launch(cluster.peerToken());
         peer.awaitReady();
-        FabricNode manager = cluster.createNode(NodeRole.MGMT, addHostWithServers("b", 51_820));
+        NodeDriver manager = cluster.createNode(NodeRole.MGMT, addHostWithServers("b", 51_820));
         manager.launch(cluster.createToken(NodeRole.MGMT, 1));
         manager.awaitReady();
 

@@ -3,8 +3,8 @@ package io.wgfabric.scale.roaming;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.support.NamespaceTestBase;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.netns.NamespaceTestHost;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -21,13 +21,13 @@ final class SecondaryIpAddressTest extends NamespaceTestBase {
     void repliesFromSecondaryAddressToFirewalledPeer() {
         NamespaceTestHost serverHost = addHost("server");
         network.addAddress(serverHost, FLOATING_IP);
-        FabricNode server = cluster.createNode(NodeRole.PEER, serverHost);
+        NodeDriver server = cluster.createNode(NodeRole.PEER, serverHost);
         server.launch(cluster.peerToken(), "--advertise", FLOATING_IP.toString());
         server.awaitReady();
         NamespaceTestHost firewalledHost = addHost("client");
         firewalledHost.nft(
                 "table inet guard { chain in { type filter hook input priority 0; iifname eth0 ct state new drop; }; }");
-        FabricNode client = cluster.addPeer(firewalledHost);
+        NodeDriver client = cluster.addPeer(firewalledHost);
 
         table.addRow("first ping reply", client.machine().awaitPing(server.v4()));
 

@@ -6,11 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.support.NamespaceTestBase;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.ContinuousPing;
-import io.wgfabric.simulation.machine.PingStats;
-import io.wgfabric.simulation.netns.NamespaceTestHost;
+import io.wgfabric.simulation.PingStats;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.Await;
+import io.wgfabric.simulation.internal.machine.ContinuousPing;
+import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -55,11 +55,11 @@ final class ExitNodeTest extends NamespaceTestBase {
             }
             """;
 
-    private final FabricNode exitNode = addPeer("x");
+    private final NodeDriver exitNode = addPeer("x");
     private final NamespaceTestHost web = network.addBehind(exitNode.host(), "web", WEB.toString());
     private final NamespaceTestHost host = addHost("c");
     private final String rulesBeforeJoin = routingRules();
-    private final FabricNode peer;
+    private final NodeDriver peer;
     private final String rulesWithoutExitNode;
 
     private long leakBaseline;
@@ -96,7 +96,7 @@ final class ExitNodeTest extends NamespaceTestBase {
                 () -> peer.unreachable(List.of(WEB, WEB_V6)).size() == 2);
     }
 
-    private boolean hasStatus(FabricNode node, String status) {
+    private boolean hasStatus(NodeDriver node, String status) {
         var json = cluster.restClient().get("/v1/nodes/" + node);
         return json.path("status").asString("").equals(status);
     }

@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.support.NamespaceTestBase;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.ExternalCommandRunner;
-import io.wgfabric.simulation.machine.PingStats;
+import io.wgfabric.simulation.PingStats;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.Await;
+import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Optional;
@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 /** Tests the hub-and-spoke topology. Three managers are the hubs. One of the two spokes is a subnet router. */
 @Tag("routing")
 final class HubAndSpokeTest extends NamespaceTestBase {
-    private final FabricNode spoke = addPeer("s1");
-    private final FabricNode router = addPeer("s2");
+    private final NodeDriver spoke = addPeer("s1");
+    private final NodeDriver router = addPeer("s2");
     private final Address printer = addHostBehind(router, "10.3.1.2");
 
     HubAndSpokeTest() {
@@ -48,7 +48,7 @@ final class HubAndSpokeTest extends NamespaceTestBase {
     }
 
     /** Returns the hub that currently carries the spoke's overlay traffic. */
-    private Optional<FabricNode> activeHub() {
+    private Optional<NodeDriver> activeHub() {
         return cluster.managers().stream()
                 .filter(hub -> spoke.allowedIps(hub).stream().anyMatch(prefix -> prefix.contains(router.v4())))
                 .findFirst();
@@ -75,7 +75,7 @@ final class HubAndSpokeTest extends NamespaceTestBase {
     @Order(3)
     @Test
     void spokeCannotAddRouteToUnapprovedSubnet() {
-        FabricNode hub = cluster.manager();
+        NodeDriver hub = cluster.manager();
         Address unapprovedHost =
                 network.addBehind(hub.host(), "secret", "10.4.1.2").address();
         String allowed = String.join(",", ExternalCommandRunner.args(spoke.allowedIps(hub), unapprovedHost));
@@ -99,7 +99,7 @@ final class HubAndSpokeTest extends NamespaceTestBase {
     @Order(5)
     @Test
     void failsOverToAnotherHubAndBack() {
-        FabricNode primaryHub = activeHub().orElseThrow();
+        NodeDriver primaryHub = activeHub().orElseThrow();
         // Both ends switch hubs after three lost checks and three lost echo requests.
         PingStats failover = pingDuring("hub disconnected", primaryHub::disconnect);
         checkLatency("hub failover", 20, failover.longestOutage());

@@ -6,12 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.support.NamespaceTestBase;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.ContinuousPing;
-import io.wgfabric.simulation.machine.ExternalCommandRunner;
-import io.wgfabric.simulation.machine.PingStats;
-import io.wgfabric.simulation.machine.TestFileUtils;
-import io.wgfabric.simulation.netns.NamespaceTestHost;
+import io.wgfabric.simulation.PingStats;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.ContinuousPing;
+import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
+import io.wgfabric.simulation.internal.machine.TestFileUtils;
+import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -47,17 +47,17 @@ final class SiteToSiteTest extends NamespaceTestBase {
     private final NamespaceTestHost shop = addSite("shop", 8);
 
     /** The active router of the office, followed by its standby. */
-    private final List<FabricNode> officeRouters =
+    private final List<NodeDriver> officeRouters =
             new ArrayList<>(List.of(addRouter("r1", office, 7, 2), addRouter("r2", office, 7, 3)));
 
-    private final FabricNode shopRouter = addRouter("r3", shop, 8, 1);
-    private final FabricNode client = addPeer("laptop");
+    private final NodeDriver shopRouter = addRouter("r3", shop, 8, 1);
+    private final NodeDriver client = addPeer("laptop");
 
     SiteToSiteTest() {
         super(1, "active router", "outage between the sites", "packets lost on recovery");
         setSitePolicy();
         advertiseAndApprove(shopRouter, SHOP_SUBNETS);
-        for (FabricNode router : officeRouters) {
+        for (NodeDriver router : officeRouters) {
             router.runCli("peer", "advertise-routes", OFFICE_SUBNETS);
             cluster.runCliJson("node", "routes", router.name(), "--approve", OFFICE_SUBNETS, "--standby");
             startKeepalived(router);
@@ -76,7 +76,7 @@ final class SiteToSiteTest extends NamespaceTestBase {
         return host;
     }
 
-    private FabricNode addRouter(String name, NamespaceTestHost site, int subnet, int number) {
+    private NodeDriver addRouter(String name, NamespaceTestHost site, int subnet, int number) {
         NamespaceTestHost host = addHost(name);
         String script = "ip -n $0 link add $1 up master switch type veth peer name lan netns $2";
         ExternalCommandRunner.runChecked("sh", "-c", script, site.namespace(), name, host.namespace());
@@ -93,7 +93,7 @@ final class SiteToSiteTest extends NamespaceTestBase {
         }
     }
 
-    private void startKeepalived(FabricNode router) {
+    private void startKeepalived(NodeDriver router) {
         router.host().sh("""
                 own=$(ip -4 -o addr show lan | grep -o '192[.0-9]*/24' | cut -d / -f 1)
                 sed "s/ADDRESS=.*/ADDRESS=$own/; s/ROUTERS=.*/ROUTERS=$2/" $1 >/run/keepalived.conf; rm -f /run/*.pid
@@ -169,7 +169,7 @@ final class SiteToSiteTest extends NamespaceTestBase {
                 "loses its LAN link",
                 router -> office.sh("ip link set $1 down", router),
                 router -> office.sh("ip link set $1 up", router));
-        failOver("loses its uplink", FabricNode::disconnect, FabricNode::reconnect);
+        failOver("loses its uplink", NodeDriver::disconnect, NodeDriver::reconnect);
         failOver(
                 "loses power",
                 router -> {
@@ -186,8 +186,8 @@ final class SiteToSiteTest extends NamespaceTestBase {
         await("the open connection to continue", () -> echoes.getAsInt() > before);
     }
 
-    private void failOver(String fault, Consumer<FabricNode> inject, Consumer<FabricNode> repair) {
-        FabricNode failed = officeRouters.get(0);
+    private void failOver(String fault, Consumer<NodeDriver> inject, Consumer<NodeDriver> repair) {
+        NodeDriver failed = officeRouters.get(0);
         Duration outage = pingShopDuring(() -> {
                     inject.accept(failed);
                     assertSitesFollowPolicy(OFFICE, SHOP);
@@ -300,7 +300,7 @@ final class SiteToSiteTest extends NamespaceTestBase {
         network.backbone()
                 .nft("table inet leaks { chain seen { type filter hook prerouting priority -400;" + " ip saddr "
                         + OFFICE + " counter; }; }");
-        FabricNode router = officeRouters.get(0);
+        NodeDriver router = officeRouters.get(0);
         try (ContinuousPing flow = new ContinuousPing(office, SHOP, ContinuousPing.DEFAULT_INTERVAL)) {
             flow.awaitReplies(3);
             Path denyAll = TestFileUtils.write(network.directory().resolve("policy.yaml"), "rules: []");
@@ -315,7 +315,7 @@ final class SiteToSiteTest extends NamespaceTestBase {
         await("the route to the DNS server to be added", () -> routesToShop(client));
     }
 
-    private static boolean routesToShop(FabricNode node) {
+    private static boolean routesToShop(NodeDriver node) {
         return node.host().sh("ip route show table all").contains("192.168.8.0/24");
     }
 }

@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.scale.support.NamespaceTestBase;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.Durations;
-import io.wgfabric.simulation.machine.ExternalCommandRunner;
-import io.wgfabric.simulation.netns.NamespaceTestHost;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.Durations;
+import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
+import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -28,14 +28,14 @@ final class SubnetRouterFailoverTest extends NamespaceTestBase {
     private static final String SITE_SUBNET = "10.3.1.0/24";
     private static final Address PRINTER = Address.parse("10.3.1.9");
 
-    private final FabricNode client = addPeer("client");
-    private final List<FabricNode> routers = new ArrayList<>(List.of(addPeer("r1"), addPeer("r2")));
+    private final NodeDriver client = addPeer("client");
+    private final List<NodeDriver> routers = new ArrayList<>(List.of(addPeer("r1"), addPeer("r2")));
     private final NamespaceTestHost lan = addHost("lan");
 
     SubnetRouterFailoverTest() {
         super(1, "active router", "rounds", "median outage", "max outage", "packets lost on recovery");
         lan.sh("ip link del eth0; ip link add switch up type bridge; ip addr add $1/24 dev switch", PRINTER);
-        for (FabricNode router : routers) {
+        for (NodeDriver router : routers) {
             String script = "ip -n $0 link add $1 up master switch type veth peer name lan netns $2";
             String routerNamespace = router.host().namespace();
             ExternalCommandRunner.runChecked("sh", "-c", script, lan.namespace(), router.name(), routerNamespace);
@@ -49,11 +49,11 @@ final class SubnetRouterFailoverTest extends NamespaceTestBase {
     }
 
     private void runFailoverRounds(
-            String fault, int targetSeconds, Consumer<FabricNode> injectFault, Consumer<FabricNode> repair) {
+            String fault, int targetSeconds, Consumer<NodeDriver> injectFault, Consumer<NodeDriver> repair) {
         List<Duration> outages = new ArrayList<>();
         int lost = 0;
         for (int round = 0; round < ROUNDS; round++) {
-            FabricNode activeRouter = routers.get(0);
+            NodeDriver activeRouter = routers.get(0);
             outages.add(client.startPing(PRINTER)
                     .measureDuring(() -> {
                         injectFault.accept(activeRouter);
@@ -102,6 +102,6 @@ final class SubnetRouterFailoverTest extends NamespaceTestBase {
     @Order(3)
     @Test
     void failsOverWhenRouterLosesPower() {
-        runFailoverRounds("loses power", 15, router -> router.host().powerOff(), FabricNode::restart);
+        runFailoverRounds("loses power", 15, router -> router.host().powerOff(), NodeDriver::restart);
     }
 }

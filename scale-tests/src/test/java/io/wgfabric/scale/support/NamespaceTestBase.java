@@ -4,13 +4,13 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.scale.report.LatencyTarget;
 import io.wgfabric.scale.report.MarkdownTable;
-import io.wgfabric.simulation.cluster.FabricCluster;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.TestFileUtils;
-import io.wgfabric.simulation.netns.NamespaceNetwork;
-import io.wgfabric.simulation.netns.NamespaceTestHost;
-import io.wgfabric.simulation.netns.NatRouter;
+import io.wgfabric.simulation.internal.cluster.ClusterDriver;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.Await;
+import io.wgfabric.simulation.internal.machine.TestFileUtils;
+import io.wgfabric.simulation.internal.netns.NamespaceNetwork;
+import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
+import io.wgfabric.simulation.internal.netns.NatRouter;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -50,7 +50,7 @@ public abstract class NamespaceTestBase {
             }
             """;
 
-    protected final FabricCluster cluster;
+    protected final ClusterDriver cluster;
     protected final NamespaceNetwork network;
     protected final MarkdownTable table;
     private final boolean hasTable;
@@ -58,10 +58,10 @@ public abstract class NamespaceTestBase {
     private int hostCount;
 
     protected NamespaceTestBase(int managers, String... headings) {
-        this(FabricCluster.of(managers, 0).withRoutedNetwork().start(), headings);
+        this(ClusterDriver.of(managers, 0).withRoutedNetwork().start(), headings);
     }
 
-    protected NamespaceTestBase(FabricCluster cluster, String... headings) {
+    protected NamespaceTestBase(ClusterDriver cluster, String... headings) {
         this.cluster = cluster;
         network = cluster.network();
         table = new MarkdownTable(headings);
@@ -116,13 +116,13 @@ public abstract class NamespaceTestBase {
         return nats;
     }
 
-    protected final void awaitNatDetected(FabricNode node) {
+    protected final void awaitNatDetected(NodeDriver node) {
         await(
                 node + " to publish its public endpoint",
                 () -> cluster.runCliJson("node", "show", node.name()).toString().contains("198.51.100."));
     }
 
-    protected final FabricNode addPeer(String name) {
+    protected final NodeDriver addPeer(String name) {
         return cluster.addPeer(addHost(name));
     }
 
@@ -130,29 +130,29 @@ public abstract class NamespaceTestBase {
      * Adds an agentless host to the subnet behind a router node. The host has no default route, so it can reply only to
      * that node.
      */
-    protected final Address addHostBehind(FabricNode router, String address) {
+    protected final Address addHostBehind(NodeDriver router, String address) {
         NamespaceTestHost host = network.addBehind(router.host(), "behind" + ++hostCount, address);
         network.restrictToRouter(host);
         return host.address();
     }
 
-    protected final void advertiseAndApprove(FabricNode router, Object subnets) {
+    protected final void advertiseAndApprove(NodeDriver router, Object subnets) {
         router.runCli("peer", "advertise-routes", subnets);
         approveRoutes(router, subnets);
     }
 
-    protected final void approveRoutes(FabricNode router, Object subnets) {
+    protected final void approveRoutes(NodeDriver router, Object subnets) {
         cluster.runCliJson("node", "routes", router.name(), "--approve", subnets.toString());
     }
 
     /** Returns whether a netmap update reaches all the given nodes in time. Adds a DNS record to cause the update. */
-    protected final boolean receivesNetmapUpdate(List<FabricNode> nodes) {
+    protected final boolean receivesNetmapUpdate(List<NodeDriver> nodes) {
         String name = "news" + System.nanoTime();
         cluster.runCliJson("dns", "add", name, "CNAME", "m1");
         return Await.poll(TIMEOUT, () -> nodes.stream().allMatch(node -> knowsName(node, name)));
     }
 
-    private static boolean knowsName(FabricNode node, String name) {
+    private static boolean knowsName(NodeDriver node, String name) {
         String netmap = TestFileUtils.read(node.host().dataDirectory().resolve("netmap.jws"), 0);
         return netmap.contains(name) || node.host().readFile("/etc/hosts").contains(name);
     }
@@ -173,7 +173,7 @@ public abstract class NamespaceTestBase {
     protected final void change(String... command) {
         long before = cluster.restClient().get("/v1/status").path("revision").asLong();
         cluster.runCliJson(command);
-        for (FabricNode node : cluster.runningNodes()) {
+        for (NodeDriver node : cluster.runningNodes()) {
             await(
                     node + " to apply the change",
                     () -> cluster.restClient()
@@ -191,7 +191,7 @@ public abstract class NamespaceTestBase {
     }
 
     /** Starts counting packets with overlay addresses that travel outside the WireGuard tunnels. */
-    protected final void installCleartextCounter(NamespaceTestHost host, FabricNode node) {
+    protected final void installCleartextCounter(NamespaceTestHost host, NodeDriver node) {
         String hook = host == network.backbone() ? "prerouting priority -400" : "postrouting priority 400";
         host.nft("""
         table inet lab-clear {

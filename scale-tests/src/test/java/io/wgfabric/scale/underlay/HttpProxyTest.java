@@ -6,12 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.scale.support.NamespaceTestBase;
-import io.wgfabric.simulation.cluster.FabricCluster;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
-import io.wgfabric.simulation.cluster.JoinToken;
-import io.wgfabric.simulation.machine.ExternalCommandRunner;
-import io.wgfabric.simulation.netns.NamespaceTestHost;
+import io.wgfabric.simulation.internal.cluster.ClusterDriver;
+import io.wgfabric.simulation.internal.cluster.JavaCommandLineBuilder;
+import io.wgfabric.simulation.internal.cluster.JoinToken;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
+import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -31,12 +31,12 @@ final class HttpProxyTest extends NamespaceTestBase {
 
     private final NamespaceTestHost proxy = network.add("proxy", "192.0.2.8");
     private final NamespaceTestHost host = addHost("c");
-    private final FabricNode manager = cluster.createNode(NodeRole.MGMT);
-    private final FabricNode peer = cluster.createNode(NodeRole.PEER, host);
+    private final NodeDriver manager = cluster.createNode(NodeRole.MGMT);
+    private final NodeDriver peer = cluster.createNode(NodeRole.PEER, host);
     private final JoinToken token;
 
     HttpProxyTest() {
-        super(FabricCluster.of(1, 0).withRoutedNetwork().startEmpty());
+        super(ClusterDriver.of(1, 0).withRoutedNetwork().startEmpty());
         List.of(proxy, manager.host()).forEach(each -> each.setHostsEntry(MANAGER, manager.address()));
         manager.launch(null, "--advertise", MANAGER);
         manager.awaitReady();
@@ -130,7 +130,7 @@ final class HttpProxyTest extends NamespaceTestBase {
         NamespaceTestHost second = addHost("second");
         second.setHostsEntry(MANAGER, manager.address());
         second.setWrapper(List.of("env", "HTTPS_PROXY=192.0.2.8:1"));
-        FabricNode node = cluster.createNode(NodeRole.MGMT, second);
+        NodeDriver node = cluster.createNode(NodeRole.MGMT, second);
         node.launch(cluster.createToken(NodeRole.MGMT, 1));
         node.awaitReady();
         assertTrue(receivesNetmapUpdate(List.of(node)));
@@ -150,7 +150,7 @@ final class HttpProxyTest extends NamespaceTestBase {
     void proxyBypassesExitNode() {
         NamespaceTestHost exitHost = addHost("x");
         exitHost.setHostsEntry(MANAGER, manager.address());
-        FabricNode exitNode = cluster.addPeer(exitHost);
+        NodeDriver exitNode = cluster.addPeer(exitHost);
         advertiseAndApprove(exitNode, "0.0.0.0/0");
         await(
                 "the exit node to be selected",

@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.support.NamespaceTestBase;
-import io.wgfabric.simulation.cluster.FabricCluster;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.netns.NamespaceTestHost;
+import io.wgfabric.simulation.internal.cluster.ClusterDriver;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Order;
@@ -21,10 +21,10 @@ final class MultipleAddressesTest extends NamespaceTestBase {
     private static final String MANAGER = "manager.example";
     private static final Address MANAGER_V6 = Address.parse("2001:db8:1::1");
 
-    private final FabricNode manager = cluster.createNode(NodeRole.MGMT);
+    private final NodeDriver manager = cluster.createNode(NodeRole.MGMT);
 
     MultipleAddressesTest() {
-        super(FabricCluster.of(1, 0).withRoutedNetwork().startEmpty());
+        super(ClusterDriver.of(1, 0).withRoutedNetwork().startEmpty());
         network.addAddress(manager.host(), MANAGER_V6);
         resolveManagerTo(manager.host(), manager.address(), MANAGER_V6);
         manager.launch(null, "--advertise", MANAGER);
@@ -42,7 +42,7 @@ final class MultipleAddressesTest extends NamespaceTestBase {
         return host;
     }
 
-    private void assertReachesManagerAfterRestart(FabricNode peer) {
+    private void assertReachesManagerAfterRestart(NodeDriver peer) {
         // Block the manager's overlay address, to which the agent would fall back.
         peer.host().nft("""
                 table inet lab-api {
@@ -78,7 +78,7 @@ final class MultipleAddressesTest extends NamespaceTestBase {
     @Test
     void ipv6OnlyManagerDetectsItsAddressAndReplicates() {
         NamespaceTestHost host = addIpv6OnlyHost("second", "2001:db8:3::1");
-        FabricNode second = cluster.createNode(NodeRole.MGMT, host);
+        NodeDriver second = cluster.createNode(NodeRole.MGMT, host);
         host.start(
                 Map.of("FABRIC_TOKEN", cluster.createToken(NodeRole.MGMT, 1).text()),
                 List.of("server", "join", "--name", host.name()));

@@ -6,8 +6,8 @@ import io.wgfabric.scale.dataplane.TcpStallMonitor;
 import io.wgfabric.scale.dataplane.UdpTrafficDriver.NodePair;
 import io.wgfabric.scale.policy.FlowDriver;
 import io.wgfabric.scale.policy.FlowDriver.Flow;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.netns.NamespaceTestHost;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -17,15 +17,15 @@ abstract class ThreePeerTestBase extends UserspaceTestBase {
     /** Three times the overlay's MTU. */
     private static final int FRAGMENTED_BYTES = 4_260;
 
-    final FabricNode app1 = addUserspacePeer(addHost("app1"));
-    final FabricNode agent = addPeer("agent");
-    final FabricNode app2 = addUserspacePeer(addHost("app2"));
-    final List<FabricNode> peers = List.of(app1, agent, app2);
+    final NodeDriver app1 = addUserspacePeer(addHost("app1"));
+    final NodeDriver agent = addPeer("agent");
+    final NodeDriver app2 = addUserspacePeer(addHost("app2"));
+    final List<NodeDriver> peers = List.of(app1, agent, app2);
     final List<NodePair> pairs = NodePair.all(peers);
     final FlowDriver flows = new FlowDriver();
 
     /** Prepares a TCP, a UDP and a fragmented UDP flow to each address. */
-    final List<Flow> open(FabricNode client, NamespaceTestHost server, List<Address> addresses, int port) {
+    final List<Flow> open(NodeDriver client, NamespaceTestHost server, List<Address> addresses, int port) {
         List<Flow> opened = new ArrayList<>();
         for (Address to : addresses) {
             Address from = to.isV4() ? client.v4() : client.v6();
@@ -46,7 +46,7 @@ abstract class ThreePeerTestBase extends UserspaceTestBase {
         return opened;
     }
 
-    final List<FabricNode> others(FabricNode node) {
+    final List<NodeDriver> others(NodeDriver node) {
         return peers.stream().filter(other -> other != node).toList();
     }
 

@@ -1,7 +1,7 @@
 package io.wgfabric.scale.userspace;
 
-import io.wgfabric.simulation.machine.ExternalCommandRunner;
-import io.wgfabric.simulation.machine.TestFileUtils;
+import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
+import io.wgfabric.simulation.internal.machine.TestFileUtils;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,9 +1,9 @@
 package io.wgfabric.scale.userspace;
 
-import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
-import io.wgfabric.simulation.machine.ExternalCommandRunner;
-import io.wgfabric.simulation.machine.TestFileUtils;
-import io.wgfabric.simulation.netns.NamespaceTestHost;
+import io.wgfabric.simulation.internal.cluster.JavaCommandLineBuilder;
+import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
+import io.wgfabric.simulation.internal.machine.TestFileUtils;
+import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -7,12 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.support.NamespaceTestBase;
-import io.wgfabric.simulation.cluster.FabricCluster;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.cluster.JavaCommandLineBuilder;
-import io.wgfabric.simulation.machine.ExternalCommandRunner;
-import io.wgfabric.simulation.machine.TestFileUtils;
-import io.wgfabric.simulation.netns.NamespaceTestHost;
+import io.wgfabric.simulation.internal.cluster.ClusterDriver;
+import io.wgfabric.simulation.internal.cluster.JavaCommandLineBuilder;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
+import io.wgfabric.simulation.internal.machine.TestFileUtils;
+import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,7 +42,7 @@ final class UserspaceCliTest extends NamespaceTestBase {
     private final UnprivilegedInstallation installation = new UnprivilegedInstallation();
     private final Path data = installation.home().resolve(".local/state/fabric");
     private final NamespaceTestHost laptop = addHost("laptop");
-    private final FabricNode manager = cluster.manager();
+    private final NodeDriver manager = cluster.manager();
     private final String token = cluster.createToken(NodeRole.PEER, 1).text();
 
     UserspaceCliTest() throws IOException {
@@ -160,7 +160,7 @@ final class UserspaceCliTest extends NamespaceTestBase {
         expect(0, "peer set-port 20000", "uses UDP ports 20000 and 20001\\.");
         awaitProxy();
         Supplier<Set<String>> keys =
-                () -> FabricCluster.publicKeys(cluster.restClient().sendWithRetry("GET", "/v1/nodes/laptop", null));
+                () -> ClusterDriver.publicKeys(cluster.restClient().sendWithRetry("GET", "/v1/nodes/laptop", null));
         Set<String> before = keys.get();
         expect(0, "peer rotate", "Started key rotation");
         await("new keys", () -> Collections.disjoint(before, keys.get()));

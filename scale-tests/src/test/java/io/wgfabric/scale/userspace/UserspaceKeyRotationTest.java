@@ -3,7 +3,7 @@ package io.wgfabric.scale.userspace;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.wgfabric.agent.internal.paths.PathPhase;
-import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Order;
@@ -27,7 +27,7 @@ final class UserspaceKeyRotationTest extends ThreePeerTestBase {
     void directPathsWithPresharedKeys() {
         assertLossless("pre-shared keys turned on", pairs, FAST, () -> rotations.setPresharedKeys("on"));
         assertFalse(agent.host()
-                .sh("wg show $1 preshared-keys", FabricNode.INTERFACE)
+                .sh("wg show $1 preshared-keys", NodeDriver.INTERFACE)
                 .contains("(none)"));
         assertRotationsLossless("direct with pre-shared keys", PathPhase.DIRECT);
     }

@@ -8,9 +8,9 @@ import io.wgfabric.agent.internal.paths.PathPhase;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.dataplane.UdpTrafficDriver.NodePair;
 import io.wgfabric.scale.policy.FlowDriver.Flow;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.ContinuousPing;
-import io.wgfabric.simulation.netns.NamespaceTestHost;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.ContinuousPing;
+import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,7 +33,7 @@ final class UserspaceMembershipTest extends ThreePeerTestBase {
     @Order(1)
     @Test
     void doctorChecksPairsWithUserspacePeers() {
-        for (FabricNode other : others(app1)) {
+        for (NodeDriver other : others(app1)) {
             String report = cluster.manager().runCli("doctor", app1, other).replaceAll("\\s+", " ");
             assertTrue(
                     report.contains(app1 + " reaches " + other) && report.contains(other + " reaches " + app1), report);
@@ -118,7 +118,7 @@ final class UserspaceMembershipTest extends ThreePeerTestBase {
     }
 
     private void assertRecovers(String scenario, PathPhase path) {
-        for (FabricNode application : others(agent)) {
+        for (NodeDriver application : others(agent)) {
             ContinuousPing traffic = agent.startPing(application.v4(), INTERVAL);
             awaitPath(new NodePair(agent, application), path);
             traffic.awaitReplies(10);

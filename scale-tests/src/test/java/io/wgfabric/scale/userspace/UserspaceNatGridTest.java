@@ -2,9 +2,9 @@ package io.wgfabric.scale.userspace;
 
 import io.wgfabric.agent.internal.paths.PathPhase;
 import io.wgfabric.scale.dataplane.UdpTrafficDriver.NodePair;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.netns.NamespaceTestHost;
-import io.wgfabric.simulation.netns.NatRouter;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
+import io.wgfabric.simulation.internal.netns.NatRouter;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
@@ -43,7 +43,7 @@ final class UserspaceNatGridTest extends UserspaceTestBase {
         }
     }
 
-    private final Map<Site, FabricNode> applications = new EnumMap<>(Site.class);
+    private final Map<Site, NodeDriver> applications = new EnumMap<>(Site.class);
 
     UserspaceNatGridTest() {
         for (Site site : Site.values()) {
@@ -74,11 +74,11 @@ final class UserspaceNatGridTest extends UserspaceTestBase {
         assertGrid("both ends", site -> addUserspacePeer(addSite("other", site), WIREGUARD_PORT));
     }
 
-    private void assertGrid(String scenario, Function<Site, FabricNode> addPartner) {
-        Map<Site, FabricNode> partners = new EnumMap<>(Site.class);
+    private void assertGrid(String scenario, Function<Site, NodeDriver> addPartner) {
+        Map<Site, NodeDriver> partners = new EnumMap<>(Site.class);
         Map<NodePair, PathPhase> cells = new LinkedHashMap<>();
         for (Site site : Site.values()) {
-            FabricNode partner = addPartner.apply(site);
+            NodeDriver partner = addPartner.apply(site);
             partners.put(site, partner);
             applications.forEach((own, application) -> cells.put(new NodePair(application, partner), own.pathTo(site)));
         }
@@ -86,7 +86,7 @@ final class UserspaceNatGridTest extends UserspaceTestBase {
         partners.forEach(UserspaceNatGridTest::awaitRelay);
         assertLossless(scenario, List.copyOf(cells.keySet()), Duration.ofMillis(100), () -> {
             cells.forEach(this::awaitPath);
-            for (Map<Site, FabricNode> side : List.of(applications, partners)) {
+            for (Map<Site, NodeDriver> side : List.of(applications, partners)) {
                 rotations.rotate(List.copyOf(side.values()));
                 cells.forEach(this::awaitPath);
             }
@@ -94,7 +94,7 @@ final class UserspaceNatGridTest extends UserspaceTestBase {
         partners.values().forEach(partner -> cluster.runCliJson("node", "remove", partner.name(), "--keep-token"));
     }
 
-    private static void awaitRelay(Site site, FabricNode node) {
+    private static void awaitRelay(Site site, NodeDriver node) {
         await(node + " to reach its relay", () -> node.relayTransports().equals(Set.of(site.hasUdp() ? "udp" : "tls")));
     }
 }

@@ -6,8 +6,8 @@ import io.wgfabric.agent.internal.paths.PathPhase;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.protocol.internal.access.ClusterServices;
 import io.wgfabric.scale.policy.FlowDriver.Flow;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.Await;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -141,10 +141,10 @@ final class UserspacePolicyTest extends ThreePeerTestBase {
         table.addRow(scenario, all.size() + " flows, " + allowed.size() + " allowed");
     }
 
-    private void assertPings(String scenario, BiPredicate<FabricNode, FabricNode> isAllowed) {
+    private void assertPings(String scenario, BiPredicate<NodeDriver, NodeDriver> isAllowed) {
         int count = 0;
-        for (FabricNode from : peers) {
-            for (FabricNode to : others(from)) {
+        for (NodeDriver from : peers) {
+            for (NodeDriver to : others(from)) {
                 assertPing(from, from.v4(), to.v4(), isAllowed.test(from, to));
                 assertPing(from, from.v6(), to.v6(), isAllowed.test(from, to));
                 count += 2;
@@ -154,7 +154,7 @@ final class UserspacePolicyTest extends ThreePeerTestBase {
     }
 
     /** An application cannot send ICMP, so a userspace peer pings the TCP echo port. */
-    private void assertPing(FabricNode node, Address from, Address to, boolean isAllowed) {
+    private void assertPing(NodeDriver node, Address from, Address to, boolean isAllowed) {
         String name = "a ping from " + node + " to " + to;
         assertEquals(isAllowed, explain(from, to, node == agent ? "icmp" : "tcp/" + ClusterServices.ECHO_PORT), name);
         BooleanSupplier isAnswered = () -> node == agent

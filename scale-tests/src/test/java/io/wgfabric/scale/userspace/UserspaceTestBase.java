@@ -12,10 +12,10 @@ import io.wgfabric.scale.dataplane.UdpTrafficDriver.NodePair;
 import io.wgfabric.scale.dataplane.UdpTrafficDriver.UdpFlow;
 import io.wgfabric.scale.probe.ProbeClient;
 import io.wgfabric.scale.support.NamespaceTestBase;
-import io.wgfabric.simulation.cluster.FabricCluster;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.netns.NamespaceTestHost;
+import io.wgfabric.simulation.internal.cluster.ClusterDriver;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.Await;
+import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -26,43 +26,43 @@ import java.util.Optional;
 abstract class UserspaceTestBase extends NamespaceTestBase {
     final KeyRotationDriver rotations = new KeyRotationDriver(cluster);
     private final UnprivilegedJvm jvm = new UnprivilegedJvm(network.directory().resolve("classes"));
-    private final Map<FabricNode, String> ids = new HashMap<>();
+    private final Map<NodeDriver, String> ids = new HashMap<>();
 
     UserspaceTestBase() {
-        this(FabricCluster.of(1, 0).withRoutedNetwork().start());
+        this(ClusterDriver.of(1, 0).withRoutedNetwork().start());
     }
 
-    UserspaceTestBase(FabricCluster cluster) {
+    UserspaceTestBase(ClusterDriver cluster) {
         super(cluster, "scenario", "result");
     }
 
     /** @param arguments those of {@link PeerApplicationMain} */
-    final FabricNode addUserspacePeer(NamespaceTestHost host, Object... arguments) {
-        FabricNode node = cluster.createNode(NodeRole.PEER, host);
+    final NodeDriver addUserspacePeer(NamespaceTestHost host, Object... arguments) {
+        NodeDriver node = cluster.createNode(NodeRole.PEER, host);
         node.launchUserspace(cluster.peerToken(), jvm.command(host, PeerApplicationMain.class, arguments));
         node.awaitReady();
         assertEquals(Optional.of("nobody"), helperOf(node).info().user());
         return node;
     }
 
-    static ProcessHandle helperOf(FabricNode node) {
+    static ProcessHandle helperOf(NodeDriver node) {
         return node.host().process().children().findAny().orElseThrow();
     }
 
     /** Executes a command of the {@link RequestProbe}. */
-    static String request(FabricNode node, Object... command) {
+    static String request(NodeDriver node, Object... command) {
         try (var probe = new ProbeClient(node.host(), RequestProbe.class)) {
             return probe.call(command);
         }
     }
 
-    static void awaitResult(String expected, FabricNode node, Object... command) {
+    static void awaitResult(String expected, NodeDriver node, Object... command) {
         if (!Await.poll(TIMEOUT, () -> request(node, command).equals(expected))) {
             assertEquals(expected, request(node, command), node + " " + List.of(command));
         }
     }
 
-    static void awaitReachable(FabricNode from, Object to) {
+    static void awaitReachable(NodeDriver from, Object to) {
         awaitResult("refused", from, "tcp", to, ClusterServices.ECHO_PORT);
     }
 
@@ -77,7 +77,7 @@ abstract class UserspaceTestBase extends NamespaceTestBase {
                 () -> hasPath(pair.first(), pair.second(), phase) && hasPath(pair.second(), pair.first(), phase));
     }
 
-    private boolean hasPath(FabricNode from, FabricNode to, PathPhase phase) {
+    private boolean hasPath(NodeDriver from, NodeDriver to, PathPhase phase) {
         String id = ids.computeIfAbsent(
                 to,
                 node -> cluster.restClient()

@@ -4,9 +4,9 @@ import io.wgfabric.agent.internal.paths.PathPhase;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.dataplane.UdpTrafficDriver.NodePair;
-import io.wgfabric.simulation.cluster.FabricCluster;
-import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.netns.NamespaceTestHost;
+import io.wgfabric.simulation.internal.cluster.ClusterDriver;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -18,10 +18,10 @@ final class UserspaceUnderlayTest extends UserspaceTestBase {
     private static final String MANAGER = "manager.example";
     private static final Address MANAGER_V6 = Address.parse("2001:db8:1::1");
 
-    private final FabricNode manager = cluster.createNode(NodeRole.MGMT);
+    private final NodeDriver manager = cluster.createNode(NodeRole.MGMT);
 
     UserspaceUnderlayTest() {
-        super(FabricCluster.of(1, 0).withRoutedNetwork().startEmpty());
+        super(ClusterDriver.of(1, 0).withRoutedNetwork().startEmpty());
         network.addAddress(withManagerName(manager.host()), MANAGER_V6);
         manager.launch(null, "--advertise", MANAGER);
         manager.awaitReady();
@@ -41,10 +41,10 @@ final class UserspaceUnderlayTest extends UserspaceTestBase {
     void pairsWithCommonAddressFamilyAreDirectAndOthersRelayed() {
         NamespaceTestHost dualStackHost = addHost("dual");
         network.addAddress(dualStackHost, Address.parse("2001:db8:2::1"));
-        FabricNode dualStack = addUserspacePeer(awaitIpv6(dualStackHost));
-        FabricNode v4 = addUserspacePeer(withManagerName(addHost("v4")));
-        FabricNode v6 = addUserspacePeer(awaitIpv6(network.add("v6", "2001:db8:3::1")));
-        FabricNode agent = cluster.addPeer(awaitIpv6(network.add("agent", "2001:db8:4::1")));
+        NodeDriver dualStack = addUserspacePeer(awaitIpv6(dualStackHost));
+        NodeDriver v4 = addUserspacePeer(withManagerName(addHost("v4")));
+        NodeDriver v6 = addUserspacePeer(awaitIpv6(network.add("v6", "2001:db8:3::1")));
+        NodeDriver agent = cluster.addPeer(awaitIpv6(network.add("agent", "2001:db8:4::1")));
         List<NodePair> pairs = NodePair.all(List.of(dualStack, v4, v6, agent));
         List<NodePair> relayed = NodePair.star(v4, List.of(v6, agent));
         Runnable awaitPaths = () ->

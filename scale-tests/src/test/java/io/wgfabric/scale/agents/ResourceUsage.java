@@ -1,0 +1,78 @@
+package io.wgfabric.scale.agents;
+
+import io.wgfabric.simulation.internal.cluster.ClusterDriver;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/** The total CPU time (10 ms resolution) and resident set size of a Linux process. */
+public record ResourceUsage(Duration cpuTime, long residentKib) {
+    private static final String RSS_PREFIX = "VmRSS:";
+    private static final String TOTAL_PREFIX = "Total";
+    private static final int JCMD_TIMEOUT_SECONDS = 30;
+
+    /** Reads the current usage of a process, or throws if it has exited. */
+    public static ResourceUsage of(ProcessHandle process) throws IOException {
+        Path status = Path.of("/proc", Long.toString(process.pid()), "status");
+        long resident = Files.readAllLines(status).stream()
+                .filter(line -> line.startsWith(RSS_PREFIX))
+                .mapToLong(line -> Long.parseLong(
+                        line.substring(RSS_PREFIX.length()).replace("kB", "").strip()))
+                .findFirst()
+                .orElseThrow(() -> new IOException("cannot read memory usage: process has exited"));
+        return new ResourceUsage(process.info().totalCpuDuration().orElse(Duration.ZERO), resident);
+    }
+
+    public static List<ResourceUsage> of(List<ProcessHandle> processes) throws IOException {
+        List<ResourceUsage> usages = new ArrayList<>();
+        for (ProcessHandle process : processes) {
+            usages.add(of(process));
+        }
+        return usages;
+    }
+
+    /** Returns the live heap size of a JVM. Writes a class histogram, which triggers a garbage collection. */
+    public static long liveHeapKib(ProcessHandle process, Path histogramFile) throws IOException {
+        Files.createDirectories(histogramFile.toAbsolutePath().getParent());
+        String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
+        Process jcmdProcess = new ProcessBuilder(jcmd, Long.toString(process.pid()), "GC.class_histogram")
+                .redirectErrorStream(true)
+                .redirectOutput(histogramFile.toFile())
+                .start();
+        try {
+            if (!jcmdProcess.waitFor(JCMD_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+                throw new IOException("jcmd GC.class_histogram timed out");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException();
+        } finally {
+            jcmdProcess.destroyForcibly();
+        }
+        return Files.readAllLines(histogramFile).stream()
+                .filter(line -> line.startsWith(TOTAL_PREFIX))
+                .mapToLong(line -> Long.parseLong(line.strip().split("\\s+", -1)[2]) / 1024)
+                .findFirst()
+                .orElseThrow(() -> new IOException("no total found in class histogram " + histogramFile));
+    }
+
+    /** Returns the CPU usage since an earlier sample, as a percentage of one core. */
+    public double cpuPercentSince(ResourceUsage before, Duration elapsed) {
+        return 100.0 * cpuTime.minus(before.cpuTime).toNanos() / elapsed.toNanos();
+    }
+
+    public double residentMib() {
+        return residentKib / 1024.0;
+    }
+
+    static List<ProcessHandle> managerProcesses(ClusterDriver fabric) {
+        return fabric.managers().stream()
+                .map(node -> node.local().process().toHandle())
+                .toList();
+    }
+}

@@ -1,0 +1,49 @@
+package io.wgfabric.scale.bench;
+
+import io.wgfabric.simulation.FabricCluster;
+import io.wgfabric.simulation.internal.cluster.ClusterDriver;
+import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/** A build that a benchmark measures, identified by its launcher and the tag of its container images. */
+record BenchmarkedBuild(String name, String launcher, String imageTag) {
+    static final String CURRENT = "current build";
+    static final String BASELINE = "baseline build";
+
+    private static final Duration BUILD_TIMEOUT = Duration.ofMinutes(10);
+
+    /**
+     * Returns this build, and the baseline if {@code -Dbench.other} names its launcher. Runs each launcher once, so that
+     * it builds what it needs. {@code -Dbench.tag} and {@code -Dbench.otherTag} are the image tags, by default {@code
+     * latest} and {@code baseline}.
+     */
+    static List<BenchmarkedBuild> all() {
+        List<BenchmarkedBuild> builds = new ArrayList<>();
+        builds.add(
+                new BenchmarkedBuild(CURRENT, AgentCpuBenchmark.launcher(), System.getProperty("bench.tag", "latest")));
+        String other = System.getProperty("bench.other");
+        if (other != null) {
+            builds.add(new BenchmarkedBuild(BASELINE, other, System.getProperty("bench.otherTag", "baseline")));
+        }
+        for (BenchmarkedBuild build : builds) {
+            ExternalCommandRunner.Result result =
+                    ExternalCommandRunner.run(BUILD_TIMEOUT, Map.of(), List.of(build.launcher, "--version"));
+            if (!result.ok()) {
+                throw new IllegalArgumentException("cannot run " + build.launcher + ": " + result.reason());
+            }
+        }
+        return builds;
+    }
+
+    /** Describes a cluster of managers in network namespaces. */
+    ClusterDriver.Builder cluster(int managers) {
+        return ClusterDriver.of(managers, 0)
+                .withEngine(FabricCluster.Engine.NETNS)
+                .withLauncher(Path.of(launcher))
+                .withImageTag(imageTag);
+    }
+}

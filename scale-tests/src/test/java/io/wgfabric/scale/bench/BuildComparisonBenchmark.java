@@ -1,0 +1,212 @@
+package io.wgfabric.scale.bench;
+
+import static io.wgfabric.scale.bench.BenchmarkedBuild.BASELINE;
+import static io.wgfabric.scale.bench.BenchmarkedBuild.CURRENT;
+import static io.wgfabric.scale.bench.Iperf.measureBitsPerSecond;
+
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.scale.report.MarkdownTable;
+import io.wgfabric.simulation.internal.cluster.ClusterDriver;
+import io.wgfabric.simulation.internal.cluster.JoinToken;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.Await;
+import io.wgfabric.simulation.internal.machine.Durations;
+import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
+import io.wgfabric.simulation.internal.machine.TestFileUtils;
+import java.io.IOException;
+import java.net.URL;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * Compares CLI commands, startup and TCP throughput of this build with those of another {@link BenchmarkedBuild}. The
+ * builds are measured alternately, each on clusters started by its own launcher. Requires root and iperf3.
+ */
+public final class BuildComparisonBenchmark {
+    private static final int SAMPLES = BenchmarkRun.intOption("samples", 5);
+    private static final int COMMAND_REPETITIONS = 4;
+
+    /** Runs a command repeatedly and prints its total user and system CPU time in seconds. */
+    private static final String TIMING_SCRIPT = "TIMEFORMAT='%U %S'; { time for _ in $(seq " + COMMAND_REPETITIONS
+            + "); do \"$@\" >/dev/null 2>&1 || exit; done; } 2>&1";
+
+    private final List<BenchmarkedBuild> builds = BenchmarkedBuild.all();
+
+    /** The samples by metric and build, one per round. */
+    private final Map<String, Map<String, List<Double>>> samples = new LinkedHashMap<>();
+
+    record BenchmarkResult(String machine, Map<String, Map<String, List<Double>>> samples) {}
+
+    /** A minimal program that shows the baseline cost of starting a JVM. */
+    public static final class HelloWorld {
+        private HelloWorld() {}
+
+        @SuppressWarnings("SystemOut")
+        public static void main(String[] arguments) {
+            System.out.println("hello");
+        }
+    }
+
+    private BuildComparisonBenchmark() {}
+
+    /**
+     * Runs the benchmark. {@code -Dbench.samples} is the number of manager startups, and {@code -Dbench.rounds} the
+     * number of all other measurements.
+     */
+    public static void main(String[] arguments) throws IOException {
+        try (BenchmarkRun run = BenchmarkRun.begin("builds")) {
+            new BuildComparisonBenchmark().measure(run, BenchmarkRun.intOption("rounds", 5));
+        }
+    }
+
+    private void recordSample(String metric, BenchmarkedBuild build, double value) {
+        BenchmarkRun.print("%s, %s: %.2f", metric, build.name(), value);
+        samples.computeIfAbsent(metric, key -> new LinkedHashMap<>())
+                .computeIfAbsent(build.name(), key -> new ArrayList<>())
+                .add(value);
+    }
+
+    private void measure(BenchmarkRun run, int rounds) throws IOException {
+        for (int round = 0; round < rounds; round++) {
+            for (BenchmarkedBuild build : builds) {
+                run.sampleLoadAverage();
+                try (ClusterDriver fabric = build.cluster(3).start()) {
+                    measureCommands(build, fabric.manager());
+                    measureThroughput(build, fabric, measureStartup(build, fabric), measureStartup(build, fabric));
+                }
+            }
+        }
+        for (int sample = 0; sample < SAMPLES; sample++) {
+            run.sampleLoadAverage();
+            builds.forEach(this::measureManagerStartup);
+        }
+        report(run);
+    }
+
+    /** Measures how long a manager takes to create a cluster, to join one, and to restart as one of three. */
+    private void measureManagerStartup(BenchmarkedBuild build) {
+        try (ClusterDriver fabric = build.cluster(3).startEmpty()) {
+            NodeDriver first = fabric.createNode(NodeRole.MGMT);
+            measureUntilReady("'server init'", build, first, () -> first.launch(null));
+            JoinToken token = fabric.createToken(NodeRole.MGMT, 2);
+            NodeDriver second = fabric.createNode(NodeRole.MGMT);
+            measureUntilReady("'server join'", build, second, () -> second.launch(token));
+            fabric.addManager(token);
+            second.host().powerOff();
+            measureUntilReady("'server run' as one of three managers", build, second, second::relaunch);
+        }
+    }
+
+    private void measureUntilReady(String command, BenchmarkedBuild build, NodeDriver manager, Runnable launch) {
+        Duration latency = Durations.measure(() -> {
+            launch.run();
+            manager.awaitReady();
+        });
+        recordSample(command + " until ready, ms", build, latency.toNanos() / 1e6);
+        recordSample(command + " until ready, CPU ms", build, cpuMillis(manager));
+    }
+
+    private void measureCommands(BenchmarkedBuild build, NodeDriver manager) {
+        String launcher = build.launcher();
+        Path java = Path.of(System.getProperty("java.home"), "bin", "java");
+        URL location = HelloWorld.class.getProtectionDomain().getCodeSource().getLocation();
+        Path classes = Path.of(location.getPath());
+        double helloMillis = commandCpuMillis(manager, java, "-cp", classes, HelloWorld.class.getName());
+        recordSample("hello-world JVM, CPU ms", build, helloMillis);
+        manager.runCli("status");
+        double cpuBefore = cpuMillis(manager);
+        recordSample(
+                "'fabric status' on a manager, client CPU ms", build, commandCpuMillis(manager, launcher, "status"));
+        double managerMillis = (cpuMillis(manager) - cpuBefore) / COMMAND_REPETITIONS;
+        recordSample("'fabric status' on a manager, manager CPU ms", build, managerMillis);
+        Path operatorFile = manager.local().dataDirectory().resolve("operator.json");
+        double contextMillis = commandCpuMillis(manager, launcher, "status", "--context", operatorFile);
+        recordSample("'fabric status --context FILE', client CPU ms", build, contextMillis);
+        recordSample("--version", build, commandCpuMillis(manager, launcher, "--version"));
+        recordSample("--help", build, commandCpuMillis(manager, launcher, "--help"));
+    }
+
+    private static double commandCpuMillis(NodeDriver node, Object... command) {
+        List<String> timedCommand = ExternalCommandRunner.args(
+                "env", "FABRIC_BUILD=never", "bash", "-c", TIMING_SCRIPT, "bash", ExternalCommandRunner.args(command));
+        String seconds =
+                node.runChecked(timedCommand.toArray(String[]::new)).out().strip();
+        double total = Stream.of(seconds.split(" ", -1))
+                .mapToDouble(Double::parseDouble)
+                .sum();
+        return total * 1000 / COMMAND_REPETITIONS;
+    }
+
+    private NodeDriver measureStartup(BenchmarkedBuild build, ClusterDriver fabric) {
+        Address target = fabric.manager().v4();
+        JoinToken token = fabric.peerToken();
+        NodeDriver peer = fabric.createNode(NodeRole.PEER);
+        Duration joinLatency =
+                Durations.measure(() -> peer.launch(token)).plus(peer.machine().awaitPing(target));
+        recordSample("'peer join' to first ping reply, ms", build, joinLatency.toNanos() / 1e6);
+        peer.host().powerOff();
+        Duration restartLatency =
+                Durations.measure(peer::relaunch).plus(peer.machine().awaitPing(target));
+        recordSample("'peer run' after interface loss to first ping reply, ms", build, restartLatency.toNanos() / 1e6);
+        return peer;
+    }
+
+    private void measureThroughput(
+            BenchmarkedBuild build, ClusterDriver fabric, NodeDriver sender, NodeDriver receiver) {
+        sender.machine().awaitPing(receiver.v4());
+        Process server =
+                receiver.host().spawn(Map.of(), fabric.logDirectory().resolve("iperf3.log"), List.of("iperf3", "-s"));
+        try {
+            Await.until(
+                    "the iperf3 server to listen",
+                    () -> receiver.run("ss", "-Hltn").out().contains(":5201"));
+            recordSample(
+                    "TCP throughput, direct, Mbit/s",
+                    build,
+                    measureBitsPerSecond(sender.host(), receiver.v4(), 2) / 1e6);
+            receiver.processUsage().stream()
+                    .filter(process -> process.name().startsWith("wireguard"))
+                    .forEach(process -> recordSample(
+                            "wireguard-go RSS after the transfer, MiB", build, process.residentKib() / 1024.0));
+            fabric.runCliJson("mesh", "set", "--topology", "hub");
+            Await.until("both peers to become spokes", () -> !sender.isDirect(receiver) && !receiver.isDirect(sender));
+            sender.machine().awaitPing(receiver.v4());
+            recordSample(
+                    "TCP throughput, via a hub, Mbit/s",
+                    build,
+                    measureBitsPerSecond(sender.host(), receiver.v4(), 2) / 1e6);
+        } finally {
+            server.destroyForcibly();
+        }
+    }
+
+    /** Returns the CPU time of a node's process under test, including children. See stat fields 14 to 17 in proc(5). */
+    private static double cpuMillis(NodeDriver node) {
+        String stat =
+                TestFileUtils.read(Path.of("/proc", Long.toString(node.machine().pid()), "stat"), 0);
+        String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
+        return 10.0 * Arrays.stream(fields, 11, 15).mapToLong(Long::parseLong).sum();
+    }
+
+    private void report(BenchmarkRun run) throws IOException {
+        MarkdownTable table = new MarkdownTable("metric (median)", CURRENT, BASELINE, "ratio");
+        samples.forEach((metric, values) -> {
+            double current = BenchmarkRun.median(values.getOrDefault(CURRENT, List.of()));
+            double baseline = BenchmarkRun.median(values.getOrDefault(BASELINE, List.of()));
+            table.addRow(metric, format(current), format(baseline), format(current / baseline));
+        });
+        run.report(table, new BenchmarkResult(run.describeMachine(), samples));
+    }
+
+    private static String format(double value) {
+        return Double.isNaN(value) ? "-" : String.format(Locale.ROOT, value < 100 ? "%.2f" : "%,.0f", value);
+    }
+}

@@ -1,5 +1,0 @@
-/** Test machines backed by plain processes, network namespaces or containers, and related utilities. */
-@NullMarked
-package io.wgfabric.simulation.machine;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Test networks built from Linux network namespaces, isolated from the host's network. */
-@NullMarked
-package io.wgfabric.simulation.netns;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package io.wgfabric.simulation.containers;
-
-import org.jspecify.annotations.NullMarked;

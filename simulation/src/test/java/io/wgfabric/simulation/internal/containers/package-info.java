@@ -1,0 +1,4 @@
+@NullMarked
+package io.wgfabric.simulation.internal.containers;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Tests for the test networks built from network namespaces. */
-@NullMarked
-package io.wgfabric.simulation.netns;
-
-import org.jspecify.annotations.NullMarked;
