@@ -4,8 +4,9 @@ import io.wgfabric.agent.internal.NodeClientFactory;
 import io.wgfabric.agent.internal.local.AgentApiClient;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.node.GatewaySettings;
+import io.wgfabric.api.node.ManagerEndpoints;
+import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.cli.PeerCommand.LocalNodeOptions;
-import io.wgfabric.manager.client.model.NodeInfo;
 import io.wgfabric.manager.internal.storage.DataDirectory;
 import io.wgfabric.peer.internal.node.UserspaceSettings;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
@@ -116,7 +117,8 @@ final class SetPortCommand implements Callable<Integer> {
     private void saveAndPublish(LocalNodeStore store, WireGuardPorts ports) throws IOException {
         ControlPlaneClient client = NodeClientFactory.of(store);
         String path = "/v1/nodes/" + store.identity().node();
-        NodeInfo node = client.call("GET", path, null, NodeInfo.class);
+        record Published(NodeEndpoints endpoints, @Nullable ManagerEndpoints services) {}
+        Published node = client.call("GET", path, null, Published.class);
         save(store, ports);
         try {
             var request = new UpdateEndpointsRequest(ports.applyTo(node.endpoints()), node.services());

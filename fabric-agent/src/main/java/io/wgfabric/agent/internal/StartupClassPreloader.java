@@ -1,6 +1,6 @@
 package io.wgfabric.agent.internal;
 
-import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
+import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.NetmapDelta;
 import io.wgfabric.protocol.internal.wire.JoinRequest;
@@ -35,11 +35,11 @@ public final class StartupClassPreloader extends Thread {
                 tls.init(null, new TrustManager[0], null);
                 tls.createSSLEngine();
 
-                JsonRecordCodec.warmUp(JoinRequest.class);
-                JsonRecordCodec.warmUp(JoinResponse.class);
+                Json.warmUp(JoinRequest.class);
+                Json.warmUp(JoinResponse.class);
             }
-            JsonRecordCodec.warmUp(Netmap.class);
-            JsonRecordCodec.warmUp(NetmapDelta.class);
+            Json.warmUp(Netmap.class);
+            Json.warmUp(NetmapDelta.class);
             CertificateFactory.getInstance("X.509");
         } catch (GeneralSecurityException e) {
             // Ignored: the code that needs the algorithm reports the error.

@@ -17,7 +17,7 @@ import io.wgfabric.protocol.internal.BuildVersion;
 import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
-import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
+import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.VerifiedNetmap;
 import io.wgfabric.protocol.internal.system.SchedulingDelay;
@@ -403,8 +403,7 @@ final class StatusReporter {
     }
 
     private HeartbeatResponse handleResponse(String body) {
-        HeartbeatResponse response =
-                JsonRecordCodec.readTolerant(body.getBytes(StandardCharsets.UTF_8), HeartbeatResponse.class);
+        HeartbeatResponse response = Json.readTolerant(body.getBytes(StandardCharsets.UTF_8), HeartbeatResponse.class);
         duty = response.monitoring();
         gateway.setDialTargets(duty == null ? List.of() : duty.devicesToContact());
         return response;

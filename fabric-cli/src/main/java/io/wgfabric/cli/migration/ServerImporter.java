@@ -22,7 +22,7 @@ import io.wgfabric.core.internal.service.AgentlessDeviceMessages.SetGatewaysRequ
 import io.wgfabric.manager.client.model.NodeInfo;
 import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.internal.client.RestFabricClient;
-import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
+import io.wgfabric.protocol.internal.codec.Json;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -276,7 +276,7 @@ final class ServerImporter {
         List<List<ImportedPeer>> batches = new ArrayList<>();
         int bytes = MAX_BATCH_BYTES;
         for (ImportedPeer peer : server.peers()) {
-            int size = JsonRecordCodec.write(peer).length + 1;
+            int size = Json.write(peer).length + 1;
             if (bytes + size > MAX_BATCH_BYTES) {
                 batches.add(new ArrayList<>());
                 bytes = 0;

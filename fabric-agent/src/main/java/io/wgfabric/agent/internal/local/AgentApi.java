@@ -3,7 +3,7 @@ package io.wgfabric.agent.internal.local;
 import io.wgfabric.agent.internal.Agent;
 import io.wgfabric.agent.internal.host.TunnelView;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
+import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.local.LocalApiMethod;
 import io.wgfabric.protocol.internal.local.LocalApiServer;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
@@ -65,6 +65,6 @@ public final class AgentApi {
     }
 
     private static Optional<String> json(Object value) {
-        return Optional.of(new String(JsonRecordCodec.write(value), StandardCharsets.UTF_8));
+        return Optional.of(new String(Json.write(value), StandardCharsets.UTF_8));
     }
 }

@@ -4,7 +4,7 @@ import io.wgfabric.agent.internal.AgentState;
 import io.wgfabric.agent.internal.host.TunnelView;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
+import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.local.LocalApiConnection;
 import io.wgfabric.protocol.internal.local.LocalApiMethod;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
@@ -124,6 +124,6 @@ public final class AgentApiClient {
     }
 
     private static <T> T decode(String json, Class<T> type) {
-        return JsonRecordCodec.readTolerant(json.getBytes(StandardCharsets.UTF_8), type);
+        return Json.readTolerant(json.getBytes(StandardCharsets.UTF_8), type);
     }
 }

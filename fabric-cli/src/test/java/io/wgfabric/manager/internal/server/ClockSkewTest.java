@@ -23,7 +23,7 @@ import io.wgfabric.core.internal.presence.ClusterClock;
 import io.wgfabric.core.internal.state.InternalCommand;
 import io.wgfabric.javalin.internal.RestServer;
 import io.wgfabric.manager.internal.storage.DataDirectory;
-import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
+import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.crypto.SecretCipher;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import java.io.IOException;
@@ -185,7 +185,7 @@ class ClockSkewTest extends ClusterTestBase {
 
         localClock.offset = Duration.ofDays(2);
         renewer.renewIfNeeded(view(manager), keyring);
-        clock.receive("m2", JsonRecordCodec.write(new ClusterClock.ClockMessage(Instant.now(), null)));
+        clock.receive("m2", Json.write(new ClusterClock.ClockMessage(Instant.now(), null)));
         renewer.renewIfNeeded(view(manager), keyring);
         assertEquals(notBefore, notBefore(store.directory().path()));
 

@@ -2,7 +2,7 @@ package io.wgfabric.core.internal.presence;
 
 import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.core.internal.log.ReplicatedLog;
-import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
+import io.wgfabric.protocol.internal.codec.Json;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -187,8 +187,7 @@ public final class ClusterClock implements InstantSource {
                 || !status.connected().equals(sentTo)
                 || offset.minus(sentOffset).abs().compareTo(MIN_STEP) >= 0;
         if (due && status.connected().size() > 1) {
-            broadcast.accept(
-                    JsonRecordCodec.write(new ClockMessage(now, readClocks().hasQuorum() ? null : true)));
+            broadcast.accept(Json.write(new ClockMessage(now, readClocks().hasQuorum() ? null : true)));
             sentOffset = offset;
             sentTo = complete ? status.connected() : Set.of();
             ticksSinceSent = 0;
@@ -217,11 +216,11 @@ public final class ClusterClock implements InstantSource {
             }
         }
         try {
-            ClockMessage message = JsonRecordCodec.readTolerant(datagram, ClockMessage.class);
+            ClockMessage message = Json.readTolerant(datagram, ClockMessage.class);
             Duration measured = Duration.between(monotonicClock.instant(), message.clock());
             offsets.merge(sender, measured, ClusterClock::mergeOffset);
             if (message.requestsReply() != null) {
-                broadcast.accept(JsonRecordCodec.write(new ClockMessage(wallClock.instant(), null)));
+                broadcast.accept(Json.write(new ClockMessage(wallClock.instant(), null)));
             }
         } catch (JacksonException | ArithmeticException e) {
             LOGGER.log(Level.DEBUG, "Ignoring a malformed clock message from {0}: {1}", sender, e.getMessage());

@@ -3,7 +3,7 @@ package io.wgfabric.core.internal.presence;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.TunnelStatus;
 import io.wgfabric.core.internal.log.ReplicatedLog;
-import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
+import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -86,7 +86,7 @@ final class PresenceGossip {
     private PresenceGossip() {}
 
     static void requestHeartbeats(ReplicatedLog log) {
-        log.broadcast(JsonRecordCodec.write(new Heartbeats(List.of())));
+        log.broadcast(Json.write(new Heartbeats(List.of())));
     }
 
     static void sendHeartbeats(ReplicatedLog log, Iterator<HeartbeatEntry> entries) {
@@ -109,14 +109,14 @@ final class PresenceGossip {
             while (batch.size() < limit && entries.hasNext()) {
                 batch.add(entries.next());
             }
-            log.broadcast(JsonRecordCodec.write(toDatagram.apply(batch)));
+            log.broadcast(Json.write(toDatagram.apply(batch)));
         }
     }
 
     /** Returns empty if the datagram is malformed or of an unknown kind. */
     static Optional<Datagram> decode(byte[] bytes) {
         try {
-            AnyDatagram any = JsonRecordCodec.readTolerant(bytes, AnyDatagram.class);
+            AnyDatagram any = Json.readTolerant(bytes, AnyDatagram.class);
             if (any.heartbeats() != null) {
                 return Optional.of(new Heartbeats(any.heartbeats()));
             }

@@ -34,7 +34,7 @@ import io.wgfabric.core.internal.service.AgentlessDeviceMessages.ImportedPeer;
 import io.wgfabric.core.internal.service.AgentlessDeviceMessages.SetGatewaysRequest;
 import io.wgfabric.core.internal.state.AgentlessDeviceHandler;
 import io.wgfabric.core.internal.state.InternalCommand;
-import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
+import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.crypto.JoinTokenCodec;
 import io.wgfabric.protocol.internal.crypto.SecretCipher;
 import io.wgfabric.protocol.internal.wire.DeviceKey;
@@ -355,7 +355,7 @@ public final class AgentlessDeviceService {
     private CompletionStage<GatewayList> updateGateways(
             Actor actor, RequestId request, Record spec, Function<FabricStateView, Command> command) {
         // Sealing is randomized, so a retry is identified by the request body rather than by the command.
-        Bytes hash = Bytes.sha256(request.text().getBytes(StandardCharsets.UTF_8), JsonRecordCodec.write(spec));
+        Bytes hash = Bytes.sha256(request.text().getBytes(StandardCharsets.UTF_8), Json.write(spec));
         return fabric.submitOnce(
                         actor,
                         new RequestId("gateways:" + hash.hex()),

@@ -18,7 +18,6 @@ import io.wgfabric.core.internal.state.model.AuditLogHashChain;
 import io.wgfabric.core.internal.state.model.CommandEnvelope;
 import io.wgfabric.core.internal.state.model.FabricState;
 import io.wgfabric.protocol.internal.codec.Json;
-import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.NetmapDelta;
 import java.lang.reflect.RecordComponent;
@@ -133,8 +132,8 @@ class GoldenFormatTest {
         for (Boolean requestsReply : new Boolean[] {null, true}) {
             ClusterClock.ClockMessage value = new ClusterClock.ClockMessage(GoldenFileFixtures.TIME, requestsReply);
             String name = "datagram/clock-1" + (requestsReply == null ? "" : "-request");
-            byte[] encoded = JsonRecordCodec.write(value);
-            assertEquals(value, JsonRecordCodec.read(GoldenFiles.read(name, encoded), ClusterClock.ClockMessage.class));
+            byte[] encoded = Json.write(value);
+            assertEquals(value, Json.read(GoldenFiles.read(name, encoded), ClusterClock.ClockMessage.class));
             GoldenFiles.check(name, encoded);
         }
     }

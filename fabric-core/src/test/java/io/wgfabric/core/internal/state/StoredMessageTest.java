@@ -16,7 +16,6 @@ import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.state.model.AuditLogHashChain;
 import io.wgfabric.protocol.internal.codec.Json;
-import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -57,10 +56,10 @@ class StoredMessageTest {
     void bothCodecsKeepNestedMessagesApartFromText() {
         Message message = MessageCode.POOL_IN_USE.with("[\"%s\"]", MessageCode.POOL_USED_BY_HUB.with("m1"));
 
-        byte[] json = JsonRecordCodec.write(message);
+        byte[] json = Json.write(message);
 
         assertEquals(message, Json.mapper().readValue(json, Message.class));
-        assertEquals(message, JsonRecordCodec.read(Json.mapper().writeValueAsBytes(message), Message.class));
+        assertEquals(message, Json.read(Json.mapper().writeValueAsBytes(message), Message.class));
         assertTrue(message.toString().startsWith("cannot remove pool [\"%s\"]: hub m1 "), message::toString);
     }
 
@@ -68,7 +67,7 @@ class StoredMessageTest {
     @ValueSource(
             strings = {"[]", "[1]", "\"text\"", "[\"text\", 1]", "[\"text\", null]", "[\"text\", {}]", "[\"text\""})
     void rejectsMalformedMessage(String json) {
-        assertThrows(JacksonException.class, () -> JsonRecordCodec.read(json, Message.class));
+        assertThrows(JacksonException.class, () -> Json.read(json.getBytes(StandardCharsets.UTF_8), Message.class));
     }
 
     @Test

@@ -570,7 +570,6 @@ public final class RestFabricClient implements FabricClient {
         return response.path("stale").asBoolean(false);
     }
 
-    /** Decodes JSON with Jackson data binding. {@code JsonRecordCodec} does not support {@code @JsonUnwrapped}. */
     private static <T> T decode(JsonNode json, Class<T> type) {
         return READER.forType(type).readValue(json);
     }

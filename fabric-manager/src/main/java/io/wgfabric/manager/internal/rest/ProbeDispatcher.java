@@ -4,7 +4,6 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
 import io.wgfabric.protocol.internal.codec.Json;
-import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
 import io.wgfabric.protocol.internal.wire.ProbeMessages.ProbeInstruction;
 import io.wgfabric.protocol.internal.wire.ProbeMessages.ProbeResult;
 import java.nio.charset.StandardCharsets;
@@ -99,7 +98,7 @@ final class ProbeDispatcher {
         }
         Message message;
         try {
-            message = JsonRecordCodec.readTolerant(Arrays.copyOfRange(datagram, start, datagram.length), Message.class);
+            message = Json.readTolerant(Arrays.copyOfRange(datagram, start, datagram.length), Message.class);
         } catch (JacksonException | IllegalArgumentException e) {
             return;
         }

@@ -2,7 +2,7 @@ package io.wgfabric.peer.internal.netstack;
 
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
-import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
+import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.udp.EndpointCodec;
 import java.io.Closeable;
 import java.io.IOException;
@@ -157,7 +157,7 @@ public final class Netstack implements Closeable {
     }
 
     public Statistics statistics() throws IOException {
-        return JsonRecordCodec.read(call(new Request("statistics")), Statistics.class);
+        return Json.read(call(new Request("statistics")), Statistics.class);
     }
 
     /**
@@ -264,7 +264,7 @@ public final class Netstack implements Closeable {
         HelperChannel channel = null;
         try {
             channel = process.connect();
-            channel.send(ByteBuffer.wrap(JsonRecordCodec.write(request)), Deadline.after(HelperProcess.TIMEOUT));
+            channel.send(ByteBuffer.wrap(Json.write(request)), Deadline.after(HelperProcess.TIMEOUT));
             return channel;
         } catch (IOException e) {
             if (channel != null) {

@@ -1,7 +1,7 @@
 package io.wgfabric.protocol.internal.client;
 
 import io.wgfabric.api.ApiProblemType;
-import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
+import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.system.SchedulingDelay;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.io.Closeable;
@@ -262,7 +262,7 @@ public final class ControlPlaneClient implements AutoCloseable {
             return responseType.cast(new String(response.body(), StandardCharsets.UTF_8));
         }
         try {
-            return JsonRecordCodec.readTolerant(response.body(), responseType);
+            return Json.readTolerant(response.body(), responseType);
         } catch (JacksonException e) {
             throw new ControlPlaneException(
                     response.status(), "unreadable", "cannot parse the response from manager " + manager, e);
@@ -336,7 +336,7 @@ public final class ControlPlaneClient implements AutoCloseable {
 
     private HttpRequest request(
             String manager, String method, String path, @Nullable Object body, String requestId, Duration timeout) {
-        var content = body == null ? BodyPublishers.noBody() : BodyPublishers.ofByteArray(JsonRecordCodec.write(body));
+        var content = body == null ? BodyPublishers.noBody() : BodyPublishers.ofByteArray(Json.write(body));
         return request(manager, path, requestId)
                 .timeout(SchedulingDelay.PROCESS.extend(timeout))
                 .header("Content-Type", "application/json")

@@ -5,15 +5,15 @@ import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
-import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
+import io.wgfabric.protocol.internal.codec.Json;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.http.HttpConnectTimeoutException;
-import java.util.Map;
 import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Thrown when a manager rejects a request or no manager is reachable. The message is a single line for an operator.
@@ -74,13 +74,13 @@ public final class ControlPlaneException extends RuntimeException {
         StateVersion asOf = StateVersion.NONE;
         String detail = "manager " + manager + " returned HTTP status " + status;
         try {
-            Map<String, String> problem = JsonRecordCodec.scalars(body);
-            String type = problem.getOrDefault("type", "");
+            JsonNode problem = Json.mapper().readTree(body);
+            String type = problem.path("type").asString("");
             slug = type.isEmpty() ? slug : type.substring(type.lastIndexOf(':') + 1);
-            detail = problem.getOrDefault("detail", detail);
+            detail = problem.path("detail").asString(detail);
             asOf = new StateVersion(
-                    Long.parseLong(problem.getOrDefault("epoch", "0")),
-                    new Revision(Long.parseLong(problem.getOrDefault("revision", "0"))));
+                    problem.path("epoch").asLong(0),
+                    new Revision(problem.path("revision").asLong(0)));
         } catch (JacksonException | IllegalArgumentException e) {
             // The body is not a problem document, so only the status is known.
             return new ControlPlaneException(status, slug, detail, e);

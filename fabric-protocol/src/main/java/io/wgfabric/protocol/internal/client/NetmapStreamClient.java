@@ -3,7 +3,7 @@ package io.wgfabric.protocol.internal.client;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.protocol.internal.Timing;
-import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
+import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.netmap.SignedNetmap;
 import io.wgfabric.protocol.internal.netmap.SignedNetmapDelta;
 import io.wgfabric.protocol.internal.system.SchedulingDelay;
@@ -215,7 +215,7 @@ public final class NetmapStreamClient implements AutoCloseable {
         }
         WatchEvent event;
         try {
-            event = JsonRecordCodec.readTolerant(text.getBytes(StandardCharsets.UTF_8), WatchEvent.class);
+            event = Json.readTolerant(text.getBytes(StandardCharsets.UTF_8), WatchEvent.class);
         } catch (JacksonException e) {
             throw new IOException(
                     "cannot parse a line of the watch stream, which carries configuration updates from the manager", e);

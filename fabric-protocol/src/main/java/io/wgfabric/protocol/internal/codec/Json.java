@@ -3,35 +3,84 @@ package io.wgfabric.protocol.internal.codec;
 import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonValue;
-import io.wgfabric.api.common.Message;
-import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.Revision;
+import com.fasterxml.jackson.annotation.Nulls;
 import io.wgfabric.api.common.TextEnum;
-import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
-import tools.jackson.databind.DeserializationContext;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.StreamReadFeature;
+import tools.jackson.core.json.JsonFactory;
 import tools.jackson.databind.DeserializationFeature;
-import tools.jackson.databind.KeyDeserializer;
-import tools.jackson.databind.SerializationContext;
-import tools.jackson.databind.ValueDeserializer;
-import tools.jackson.databind.ValueSerializer;
+import tools.jackson.databind.MapperFeature;
+import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.cfg.CoercionAction;
 import tools.jackson.databind.cfg.CoercionInputShape;
+import tools.jackson.databind.cfg.EnumFeature;
+import tools.jackson.databind.cfg.MapperConfig;
+import tools.jackson.databind.exc.MismatchedInputException;
+import tools.jackson.databind.introspect.AnnotatedMember;
+import tools.jackson.databind.introspect.JacksonAnnotationIntrospector;
 import tools.jackson.databind.json.JsonMapper;
-import tools.jackson.databind.module.SimpleModule;
+import tools.jackson.databind.type.LogicalType;
 
 /**
  * The project-wide JSON mapper. It writes record components in declaration order, value types as strings, bytes in
  * Base64 and times in ISO 8601. Parsing is strict: unknown fields, null primitives and trailing tokens are errors.
  */
 public final class Json {
+    private static final int MAX_DEPTH = 32;
+
+    /**
+     * The maximum length of a JSON string. It must be large enough for a signed netmap. Network readers limit the body
+     * size themselves.
+     */
+    private static final int MAX_STRING_LENGTH = 64 << 20;
+
     private static final JsonMapper MAPPER = build();
+    private static final JsonMapper EXACT_MAPPER = withoutCoercion(MAPPER);
 
     private Json() {}
 
     public static JsonMapper mapper() {
         return MAPPER;
+    }
+
+    public static byte[] write(Object value) {
+        return MAPPER.writeValueAsBytes(value);
+    }
+
+    /**
+     * Parses JSON that a program wrote. This is stricter than {@link #mapper}, which also reads what people write: it
+     * rejects duplicate fields, missing primitives, null elements, enum ordinals and scalars of the wrong type.
+     *
+     * @throws JacksonException if the JSON is not a valid value of the type
+     */
+    public static <T> T read(byte[] json, Class<T> type) {
+        return read(EXACT_MAPPER.readerFor(type), json, type);
+    }
+
+    /**
+     * Parses a message from another node like {@link #read}, but ignores unknown fields because the sender may run a newer
+     * release. Do not use this for a user's input, where an unknown field is a mistake, or for the replicated state,
+     * where ignoring one would make the replicas diverge.
+     */
+    public static <T> T readTolerant(byte[] json, Class<T> type) {
+        return read(
+                EXACT_MAPPER.readerFor(type).without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES), json, type);
+    }
+
+    private static <T> T read(ObjectReader reader, byte[] json, Class<T> type) {
+        Object value = reader.readValue(json);
+        if (value == null) {
+            throw MismatchedInputException.from(null, type, "expected a value, but got null");
+        }
+        return type.cast(value);
+    }
+
+    /** Prepares the reader of a type in advance, so that its first use is fast. */
+    public static void warmUp(Class<?> type) {
+        var unused = EXACT_MAPPER.readerFor(type);
     }
 
     /**
@@ -53,7 +102,12 @@ public final class Json {
     }
 
     private static JsonMapper build() {
-        return JsonMapper.builder(JsonRecordCodec.FACTORY)
+        StreamReadConstraints limits = StreamReadConstraints.builder()
+                .maxNestingDepth(MAX_DEPTH)
+                .maxStringLength(MAX_STRING_LENGTH)
+                .build();
+        return JsonMapper.builder(
+                        JsonFactory.builder().streamReadConstraints(limits).build())
                 .changeDefaultVisibility(visibility -> visibility
                         .withFieldVisibility(Visibility.ANY)
                         .withGetterVisibility(Visibility.NONE)
@@ -66,73 +120,39 @@ public final class Json {
                 .withCoercionConfigDefaults(
                         config -> config.setCoercion(CoercionInputShape.EmptyString, CoercionAction.Fail))
                 .addMixIn(TextEnum.class, TextEnumMixin.class)
-                .addModule(valueTypesModule())
+                .addModule(JsonValueTypes.module())
                 .build();
+    }
+
+    private static JsonMapper withoutCoercion(JsonMapper mapper) {
+        return mapper.rebuild()
+                .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
+                .enable(EnumFeature.FAIL_ON_NUMBERS_FOR_ENUMS)
+                .disable(MapperFeature.ALLOW_COERCION_OF_SCALARS)
+                .withCoercionConfig(
+                        LogicalType.Textual,
+                        config -> config.setCoercion(CoercionInputShape.Integer, CoercionAction.Fail)
+                                .setCoercion(CoercionInputShape.Float, CoercionAction.Fail)
+                                .setCoercion(CoercionInputShape.Boolean, CoercionAction.Fail))
+                .changeDefaultNullHandling(nulls -> nulls.withContentNulls(Nulls.FAIL))
+                .annotationIntrospector(new RequiredPrimitives())
+                .addModule(JsonValueTypes.isoTimesModule())
+                .build();
+    }
+
+    /** Makes primitive components required, so that a missing field is not read as zero or false. */
+    private static final class RequiredPrimitives extends JacksonAnnotationIntrospector {
+        private static final long serialVersionUID = 1L;
+
+        @Override
+        public Boolean hasRequiredMarker(MapperConfig<?> config, AnnotatedMember member) {
+            return member.getRawType().isPrimitive();
+        }
     }
 
     /** Gives an enum constant the same spelling in stored, signed and REST formats. */
     interface TextEnumMixin {
         @JsonValue
         String text();
-    }
-
-    private static SimpleModule valueTypesModule() {
-        SimpleModule module = new SimpleModule("fabric-values");
-        JsonRecordCodec.STRING_FORMATS.forEach(format -> register(module, format));
-        module.addKeyDeserializer(NodeId.class, new KeyDeserializer() {
-            @Override
-            public Object deserializeKey(String key, DeserializationContext context) {
-                return NodeId.isValid(key)
-                        ? new NodeId(key)
-                        : context.handleWeirdKey(NodeId.class, key, "invalid node ID");
-            }
-        });
-        module.addSerializer(Revision.class, new ValueSerializer<Revision>() {
-            @Override
-            public void serialize(Revision value, JsonGenerator out, SerializationContext context) {
-                out.writeNumber(value.number());
-            }
-        });
-        module.addDeserializer(Revision.class, new ValueDeserializer<Revision>() {
-            @Override
-            public Revision deserialize(JsonParser in, DeserializationContext context) {
-                return new Revision(in.getLongValue());
-            }
-        });
-        var messages = new JsonTypeAdapter.MessageAdapter();
-        module.addSerializer(Message.class, new ValueSerializer<Message>() {
-            @Override
-            public void serialize(Message value, JsonGenerator out, SerializationContext context) {
-                messages.write(out, value);
-            }
-        });
-        module.addDeserializer(Message.class, new ValueDeserializer<Message>() {
-            @Override
-            public Message deserialize(JsonParser in, DeserializationContext context) {
-                return messages.read(in);
-            }
-        });
-        return module;
-    }
-
-    private static <T> void register(SimpleModule module, JsonRecordCodec.StringFormat<T> format) {
-        module.addSerializer(format.type(), new ValueSerializer<T>() {
-            @Override
-            public void serialize(T value, JsonGenerator out, SerializationContext context) {
-                out.writeString(format.format().apply(value));
-            }
-        });
-        module.addDeserializer(format.type(), new ValueDeserializer<T>() {
-            @Override
-            public T deserialize(JsonParser in, DeserializationContext context) {
-                String text = in.getString();
-                try {
-                    return format.parse().apply(text);
-                } catch (IllegalArgumentException e) {
-                    String message = e.getMessage();
-                    return context.reportInputMismatch(this, "%s", message == null ? "invalid value" : message);
-                }
-            }
-        });
     }
 }

@@ -1,6 +1,6 @@
 package io.wgfabric.protocol.internal.netmap;
 
-import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
+import io.wgfabric.protocol.internal.codec.Json;
 import java.io.OutputStream;
 import java.security.DigestOutputStream;
 import java.security.MessageDigest;
@@ -23,7 +23,7 @@ import tools.jackson.core.JsonToken;
 record NetmapHashes(byte @Nullable [] header, List<byte[]> members) {
     /** Hashes a netmap's JSON, which must be valid. */
     static NetmapHashes ofNetmap(byte[] json) {
-        try (JsonParser in = JsonRecordCodec.parser(json)) {
+        try (JsonParser in = Json.mapper().createParser(json)) {
             in.nextToken();
             return readNetmap(in);
         }
@@ -33,7 +33,7 @@ record NetmapHashes(byte @Nullable [] header, List<byte[]> members) {
     static NetmapHashes ofDelta(byte[] json) {
         byte[] header = null;
         List<byte[]> changed = List.of();
-        try (JsonParser in = JsonRecordCodec.parser(json)) {
+        try (JsonParser in = Json.mapper().createParser(json)) {
             in.nextToken();
             for (String name = in.nextName(); name != null; name = in.nextName()) {
                 JsonToken value = in.nextToken();
@@ -50,7 +50,7 @@ record NetmapHashes(byte @Nullable [] header, List<byte[]> members) {
     }
 
     static byte[] ofMember(Netmap.Member member) {
-        return sha256().digest(JsonRecordCodec.write(member));
+        return sha256().digest(Json.write(member));
     }
 
     private static NetmapHashes readNetmap(JsonParser in) {
@@ -85,7 +85,7 @@ record NetmapHashes(byte @Nullable [] header, List<byte[]> members) {
     }
 
     private static JsonGenerator writerTo(MessageDigest digest) {
-        return JsonRecordCodec.generator(new DigestOutputStream(OutputStream.nullOutputStream(), digest));
+        return Json.mapper().createGenerator(new DigestOutputStream(OutputStream.nullOutputStream(), digest));
     }
 
     static MessageDigest sha256() {

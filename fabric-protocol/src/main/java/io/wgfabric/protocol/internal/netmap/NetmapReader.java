@@ -1,7 +1,6 @@
 package io.wgfabric.protocol.internal.netmap;
 
 import io.wgfabric.protocol.internal.codec.Json;
-import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
 import java.util.List;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
@@ -27,7 +26,7 @@ final class NetmapReader {
 
     private static <T> T read(byte[] json, Class<T> type, String headerPointer) {
         try {
-            return JsonRecordCodec.readTolerant(json, type);
+            return Json.readTolerant(json, type);
         } catch (JacksonException e) {
             JsonNode document = Json.mapper().readTree(json);
             if (!(document.at(headerPointer) instanceof ObjectNode header)
@@ -38,7 +37,7 @@ final class NetmapReader {
             if (header.path("spoke") instanceof ObjectNode spoke) {
                 spoke.remove("filter");
             }
-            return JsonRecordCodec.readTolerant(Json.mapper().writeValueAsBytes(document), type);
+            return Json.readTolerant(Json.mapper().writeValueAsBytes(document), type);
         }
     }
 }

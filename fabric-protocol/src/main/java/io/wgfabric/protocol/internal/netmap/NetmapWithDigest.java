@@ -2,7 +2,7 @@ package io.wgfabric.protocol.internal.netmap;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
+import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import java.security.MessageDigest;
 import java.util.ArrayList;
@@ -75,7 +75,7 @@ public final class NetmapWithDigest {
 
     /** Applies a delta. The caller must check that the delta is applicable and that the resulting digest matches. */
     public NetmapWithDigest apply(NetmapDelta delta) {
-        return apply(delta, JsonRecordCodec.write(delta));
+        return apply(delta, Json.write(delta));
     }
 
     /** Applies a delta that was parsed from the given JSON, which may have fields that this build does not know. */
@@ -114,6 +114,6 @@ public final class NetmapWithDigest {
 
     private static byte[] hashHeader(Netmap netmap) {
         return Objects.requireNonNull(
-                NetmapHashes.ofNetmap(JsonRecordCodec.write(netmap.header())).header());
+                NetmapHashes.ofNetmap(Json.write(netmap.header())).header());
     }
 }

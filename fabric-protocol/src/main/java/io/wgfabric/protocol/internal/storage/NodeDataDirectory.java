@@ -1,6 +1,6 @@
 package io.wgfabric.protocol.internal.storage;
 
-import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
+import io.wgfabric.protocol.internal.codec.Json;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -61,7 +61,7 @@ public record NodeDataDirectory(Path path, SecretFileCipher cipher) {
 
     <T> T decode(NodeDataFileName file, byte[] bytes, Class<T> type) throws IOException {
         try {
-            return JsonRecordCodec.read(bytes, type);
+            return Json.read(bytes, type);
         } catch (JacksonException e) {
             throw corruptFile(file, e);
         }
@@ -76,7 +76,7 @@ public record NodeDataDirectory(Path path, SecretFileCipher cipher) {
     }
 
     public void write(NodeDataFileName file, Object value) throws IOException {
-        writeBytes(file, JsonRecordCodec.write(value));
+        writeBytes(file, Json.write(value));
     }
 
     public void delete(NodeDataFileName file) throws IOException {

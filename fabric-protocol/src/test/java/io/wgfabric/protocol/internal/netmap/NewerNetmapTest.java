@@ -10,7 +10,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.protocol.internal.FeatureLevels;
 import io.wgfabric.protocol.internal.codec.Json;
-import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
 import java.util.List;
 import java.util.Objects;
@@ -24,7 +23,7 @@ import tools.jackson.databind.node.ObjectNode;
 /** Tests how an agent reads the netmaps of a manager that runs a later release. */
 class NewerNetmapTest {
     private static ObjectNode json(Object value) {
-        return (ObjectNode) Json.mapper().readTree(JsonRecordCodec.write(value));
+        return (ObjectNode) Json.mapper().readTree(Json.write(value));
     }
 
     private static ObjectNode withNewFields(Netmap netmap) {

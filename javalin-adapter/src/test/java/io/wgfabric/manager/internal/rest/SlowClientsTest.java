@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.javalin.internal.ConnectionLimits;
 import io.wgfabric.javalin.internal.RestServer;
-import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
+import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -340,7 +340,7 @@ class SlowClientsTest {
     @Test
     void connectionThatCarriedAHeartbeatOutlivesTheIdleTimeout() throws Exception {
         SSLContext member = manager.join("idle").tls();
-        byte[] heartbeat = JsonRecordCodec.write(new Heartbeat(1, Revision.ZERO, Revision.ZERO, "0", "kernel", 0));
+        byte[] heartbeat = Json.write(new Heartbeat(1, Revision.ZERO, Revision.ZERO, "0", "kernel", 0));
         try (RawSocketClient reporting = RawSocketClient.tls(manager, member, "http/1.1")) {
             reporting.write(
                     "POST /v1/heartbeat HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\nContent-Length: "

@@ -2,9 +2,7 @@ package io.wgfabric.core.internal.codec;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
@@ -13,33 +11,29 @@ import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.internal.TunnelStatus;
 import io.wgfabric.api.node.TrafficStats;
-import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.state.GoldenSnapshotFixtures;
 import io.wgfabric.protocol.internal.codec.Json;
-import io.wgfabric.protocol.internal.codec.JsonRecordCodec;
 import io.wgfabric.protocol.internal.crypto.CaCertificate;
 import io.wgfabric.protocol.internal.wire.CertificateRequest;
 import io.wgfabric.protocol.internal.wire.CertificateResponse;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import io.wgfabric.protocol.internal.wire.HeartbeatResponse;
 import io.wgfabric.protocol.internal.wire.JoinRequest;
-import io.wgfabric.protocol.internal.wire.JoinResponse;
 import io.wgfabric.protocol.internal.wire.PresharedKeyRequest;
 import io.wgfabric.protocol.internal.wire.PresharedKeyResponse;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.core.JacksonException;
-import tools.jackson.databind.JsonNode;
 
-/** Tests that the agent's own JSON codec for records produces the same output as Jackson data binding. */
-class JsonRecordCodecTest {
+/** Tests the encoding of the messages between nodes, and that their parsing is strict. */
+class JsonTest {
     private static final CaCertificate CA =
             new CaCertificate(2, GoldenFileFixtures.bytes(9, 1), GoldenFileFixtures.bytes(9, 2));
 
@@ -87,27 +81,16 @@ class JsonRecordCodecTest {
 
     @ParameterizedTest
     @MethodSource("values")
-    void recordEncodingMatchesDataBinding(Object value) {
-        assertTrue(
-                JsonRecordCodec.supports(value.getClass()),
-                "type has no adapter, so an agent would load Jackson data binding");
-        byte[] json = Json.mapper().writeValueAsBytes(value);
-        assertEquals(text(json), text(JsonRecordCodec.write(value)));
-        assertEquals(value, JsonRecordCodec.read(json, value.getClass()));
-        assertEquals(value, JsonRecordCodec.read(text(json), value.getClass()));
+    void recordSurvivesARoundTrip(Object value) {
+        assertEquals(value, Json.read(Json.write(value), value.getClass()));
     }
 
     @Test
-    void arrayEncodingMatchesDataBinding() {
+    void arraySurvivesARoundTrip() {
         CaCertificate[] value = {CA, new CaCertificate(3, GoldenFileFixtures.bytes(9, 1), null)};
-        byte[] json = JsonRecordCodec.write(value);
-        assertEquals(text(Json.mapper().writeValueAsBytes(value)), text(json));
-        assertArrayEquals(value, JsonRecordCodec.read(json, CaCertificate[].class));
-    }
+        byte[] json = Json.write(value);
 
-    @Test
-    void supportsJoinResponse() {
-        assertTrue(JsonRecordCodec.supports(JoinResponse.class));
+        assertArrayEquals(value, Json.read(json, CaCertificate[].class));
     }
 
     @ParameterizedTest
@@ -131,7 +114,8 @@ class JsonRecordCodecTest {
                 "{\"epoch\":1,\"revision\":2,\"more\":3}"
             })
     void rejectsMalformedRecord(String json) {
-        assertThrows(JacksonException.class, () -> JsonRecordCodec.read(json, StateVersion.class));
+        assertThrows(
+                JacksonException.class, () -> Json.read(json.getBytes(StandardCharsets.UTF_8), StateVersion.class));
     }
 
     @ParameterizedTest
@@ -143,40 +127,45 @@ class JsonRecordCodecTest {
                 "{\"pairs\":[{\"generation\":1,\"ownKey\":\"no key\"}]}"
             })
     void rejectsMalformedList(String json) {
-        assertThrows(JacksonException.class, () -> JsonRecordCodec.read(json, PresharedKeyRequest.class));
-    }
-
-    @Test
-    void unsupportedTypesFallBackToDataBinding() {
-        Command command = new Command.RevokeToken(GoldenFileFixtures.TOKEN, true);
-        assertFalse(JsonRecordCodec.supports(command.getClass()));
-        assertEquals(text(Json.mapper().writeValueAsBytes(command)), text(JsonRecordCodec.write(command)));
-        Map<String, String> map = Map.of("a", "b");
-        assertEquals("{\"a\":\"b\"}", text(JsonRecordCodec.write(map)));
-        assertEquals(
-                "b",
-                JsonRecordCodec.read("{\"a\":\"b\"}", JsonNode.class).path("a").asString());
-    }
-
-    @Test
-    void extractsTopLevelScalarsAsStrings() {
-        byte[] json = "{\"type\":\"t\",\"revision\":7,\"more\":{\"type\":1},\"list\":[1],\"none\":null,\"yes\":true}"
-                .getBytes(StandardCharsets.UTF_8);
-        assertEquals(Map.of("type", "t", "revision", "7", "yes", "true"), JsonRecordCodec.scalars(json));
-        assertEquals(Map.of(), JsonRecordCodec.scalars(new byte[0]));
-        assertThrows(JacksonException.class, () -> JsonRecordCodec.scalars(new byte[] {'<'}));
-    }
-
-    private static String text(byte[] json) {
-        return new String(json, StandardCharsets.UTF_8);
+        assertThrows(
+                JacksonException.class,
+                () -> Json.read(json.getBytes(StandardCharsets.UTF_8), PresharedKeyRequest.class));
     }
 
     @Test
     void ignoresUnknownFieldsOnlyWhenTolerant() {
         byte[] newer = "{\"next\":{\"of\":[1]},\"idle\":true}".getBytes(StandardCharsets.UTF_8);
-        assertEquals(
-                true,
-                JsonRecordCodec.readTolerant(newer, HeartbeatResponse.class).idle());
-        assertThrows(JacksonException.class, () -> JsonRecordCodec.read(newer, HeartbeatResponse.class));
+        assertEquals(true, Json.readTolerant(newer, HeartbeatResponse.class).idle());
+        assertThrows(JacksonException.class, () -> Json.read(newer, HeartbeatResponse.class));
+    }
+
+    record Scalars(
+            String text,
+            NodeName name,
+            NodeRole role,
+            Boolean flag,
+            Instant time,
+            Revision revision,
+            List<String> list) {}
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "{'text':1}",
+                "{'text':true}",
+                "{'name':1}",
+                "{'role':0}",
+                "{'role':'0'}",
+                "{'flag':1}",
+                "{'flag':'true'}",
+                "{'time':1}",
+                "{'revision':1.5}",
+                "{'list':[1]}",
+                "{'list':[null]}",
+                "{'text':'a','text':'b'}"
+            })
+    void tolerantReaderCoercesNothing(String text) {
+        byte[] json = text.replace('\'', '"').getBytes(StandardCharsets.UTF_8);
+        assertThrows(JacksonException.class, () -> Json.readTolerant(json, Scalars.class));
     }
 }
