@@ -4,7 +4,9 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.NodeSummary;
 import io.wgfabric.api.security.Actor;
 import java.time.Duration;
@@ -33,6 +35,17 @@ public interface Membership {
 
     /** Returns the node with a name, if there is one. */
     CompletionStage<Optional<NodeSummary>> find(NodeName name);
+
+    /**
+     * Joins a peer that runs plain WireGuard instead of an agent. Deliver {@link NodeConfig#toWgQuick its file} over your
+     * own transport. The token is checked and used like that of any peer, and is the actor in the audit log.
+     *
+     * @param name ignored if the token assigns a name
+     * @param key the node's WireGuard public key
+     * @param endpoint where other nodes reach it; null if it is behind a NAT, and then listens on port 51820
+     */
+    CompletionStage<NodeSummary> joinPlain(
+            RequestId request, String token, NodeName name, PublicKey key, @Nullable Endpoint endpoint);
 
     /**
      * Approves a pending node, or the name that a node chose for itself. Policies, reservations and DNS records can

@@ -71,7 +71,7 @@ public interface NodeConfig {
      *     . _ - /}
      * @throws CommandRejectedException with {@code NODE_WRONG_STATE} if the node needs an agent, because the cluster has
      *     an access policy, tenants or pre-shared keys, or the node forwards traffic or did not join with
-     *     {@link io.wgfabric.api.node.NodeEndpoints#fixedAt}; with {@code ROTATION_WRONG_PHASE}
+     *     {@link Membership#joinPlain}; with {@code ROTATION_WRONG_PHASE}
      *     while the node or a node that it knows is rotating its keys
      */
     String toWgQuick(String privateKeyFile);

@@ -1,27 +1,19 @@
 package io.wgfabric.test;
 
 import io.wgfabric.api.CreateTokenRequest;
-import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.node.NodeSummary;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.EmbeddedFabric;
-import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
-import io.wgfabric.protocol.internal.crypto.Certificates;
-import io.wgfabric.protocol.internal.crypto.KeyPairs;
-import io.wgfabric.protocol.internal.wire.JoinRequest;
-import io.wgfabric.protocol.internal.wire.JoinResponse;
 import java.security.SecureRandom;
-import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A fake peer that joins as a plain WireGuard node, with random keys and no interface. It always uses the same request
@@ -30,13 +22,12 @@ import java.util.concurrent.CompletionStage;
 public final class TestPeer {
     private final NodeName name;
     private final RequestId request = new RequestId(UUID.randomUUID().toString());
-    private final NodePublicKeys keys;
-    private final NodeEndpoints endpoints;
-    private final Bytes certificateRequest = Certificates.createCsr(KeyPairs.generateP256());
+    private final PublicKey key;
+    private final @Nullable Endpoint endpoint;
 
     /** Creates a peer without an endpoint, like a node behind a NAT. */
     public TestPeer(String name) {
-        this(name, randomKey(), List.of());
+        this(name, randomKey(), null);
     }
 
     /** Creates a peer that other nodes reach at the given IP address, on UDP port 51820. */
@@ -46,13 +37,13 @@ public final class TestPeer {
 
     /** Creates a reachable peer with the given public key, for tests that bring up a real WireGuard interface. */
     public TestPeer(String name, Address endpoint, PublicKey key) {
-        this(name, key, List.of(endpoint));
+        this(name, key, new Endpoint(endpoint, 51820));
     }
 
-    private TestPeer(String name, PublicKey key, List<Address> addresses) {
+    private TestPeer(String name, PublicKey key, @Nullable Endpoint endpoint) {
         this.name = new NodeName(name);
-        keys = new NodePublicKeys(key, randomKey());
-        endpoints = NodeEndpoints.fixedAt(addresses, 51820);
+        this.key = key;
+        this.endpoint = endpoint;
     }
 
     private static PublicKey randomKey() {
@@ -67,10 +58,7 @@ public final class TestPeer {
      * @throws io.wgfabric.api.CommandRejectedException if the join is rejected
      */
     public NodeSummary join(EmbeddedFabric fabric, String token) {
-        var join = new JoinRequest(request, token, NodeRole.PEER, name, keys, endpoints, null, certificateRequest);
-        JoinResponse response =
-                await(((DefaultEmbeddedFabric) fabric).admission().join(join, "192.0.2.1"));
-        return await(fabric.nodes().find(response.node().id())).orElseThrow();
+        return await(fabric.nodes().joinPlain(request, token, name, key, endpoint));
     }
 
     /**

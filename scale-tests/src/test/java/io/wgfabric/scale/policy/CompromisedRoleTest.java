@@ -84,7 +84,9 @@ final class CompromisedRoleTest extends NamespaceTestBase {
     @Test
     void offlineNodeKeepsItsAddressWhenAllManagersRestart() {
         NodeDriver laptop = cluster.addPeer(addHostBehindNat("laptop", NatRouter.Mapping.INDEPENDENT));
-        awaitNatDetected(laptop);
+        await(
+                "the laptop to publish its public endpoint",
+                () -> cluster.restClient().get("/v1/nodes/laptop").toString().contains("reflexive"));
         Address address = laptop.v4();
         laptop.kill();
         laptop.host().sh("ip link delete wgf0");
@@ -98,6 +100,9 @@ final class CompromisedRoleTest extends NamespaceTestBase {
                         .asString()
                         .equals("offline"));
 
+        // An idle agent would not contact the manager again for over a minute.
+        db.kill();
+        db.restart();
         assertTrue(delivers(hub.host(), hub.v4()));
         assertFalse(Await.poll(TIMEOUT, () -> delivers(hub.host(), address) || delivers(attacker.host(), address)));
     }

@@ -71,7 +71,7 @@ public final class DefaultEmbeddedFabric implements EmbeddedFabric {
         this.admission = admission;
         requests = new RequestExecutor(fabric);
         tokens = new DefaultTokenIssuer(fabric, requests, keyring);
-        nodes = new DefaultMembership(fabric, requests);
+        nodes = new DefaultMembership(fabric, requests, admission);
         policy = new DefaultPolicyStore(fabric, requests);
         audit = new DefaultAuditLog(fabric, requests);
         ipam = new DefaultIpam(requests);

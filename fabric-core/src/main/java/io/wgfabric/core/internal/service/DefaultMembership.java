@@ -1,6 +1,7 @@
 package io.wgfabric.core.internal.service;
 
 import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
@@ -10,7 +11,11 @@ import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Token;
+import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.node.NodeSummary;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.Membership;
@@ -36,10 +41,12 @@ final class DefaultMembership implements Membership {
 
     private final FabricStateReplica fabric;
     private final RequestExecutor requests;
+    private final NodeJoinService admission;
 
-    DefaultMembership(FabricStateReplica fabric, RequestExecutor requests) {
+    DefaultMembership(FabricStateReplica fabric, RequestExecutor requests, NodeJoinService admission) {
         this.fabric = fabric;
         this.requests = requests;
+        this.admission = admission;
     }
 
     @Override
@@ -62,6 +69,29 @@ final class DefaultMembership implements Membership {
     public CompletionStage<Optional<NodeSummary>> find(NodeName name) {
         Objects.requireNonNull(name, "name");
         return requests.read(view -> view.node(name).map(Node::toSummary));
+    }
+
+    @Override
+    public CompletionStage<NodeSummary> joinPlain(
+            RequestId request, String token, NodeName name, PublicKey key, @Nullable Endpoint endpoint) {
+        Objects.requireNonNull(request, "request");
+        Objects.requireNonNull(token, "token");
+        Objects.requireNonNull(name, "name");
+        // The node has no spare interface. A hash is unique, the same in a retry, and has no known private key.
+        var keys =
+                new NodePublicKeys(key, PublicKey.of(Bytes.sha256(key.bytes()).toArray()));
+        NodeEndpoints endpoints = endpoint == null
+                ? NodeEndpoints.fixedAt(List.of(), NodeEndpoints.NONE.mainPort())
+                : NodeEndpoints.fixedAt(List.of(endpoint.address()), endpoint.port());
+        return requests.execute(() -> admission
+                .joinPlain(request, token, name, keys, endpoints)
+                .thenApplyAsync(
+                        node -> fabric.view()
+                                .node(node)
+                                .map(Node::toSummary)
+                                .orElseThrow(() -> RequestExecutor.rejection(
+                                        Reason.NODE_UNKNOWN, "node " + name + " was removed after it joined")),
+                        fabric.workers()));
     }
 
     @Override

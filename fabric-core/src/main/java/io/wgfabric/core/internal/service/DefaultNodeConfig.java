@@ -125,7 +125,7 @@ public final class DefaultNodeConfig implements NodeConfig {
         if (!self.endpoints().isFixed()) {
             throw cannotRender(
                     Reason.NODE_WRONG_STATE,
-                    "other nodes expect it to run an agent; remove it, and join it with NodeEndpoints.fixedAt");
+                    "other nodes expect it to run an agent; remove it, and join it with nodes().joinPlain");
         }
         if (netmap.isRotating()) {
             throw cannotRender(

@@ -5,6 +5,7 @@ import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
@@ -14,6 +15,8 @@ import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.node.ManagerEndpoints;
+import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.command.Command.RemoveNode;
 import io.wgfabric.core.internal.command.CommandOutcome;
@@ -46,6 +49,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,6 +58,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NodeJoinService {
     private static final Logger LOGGER = System.getLogger(NodeJoinService.class.getName());
+
+    /** The source address that the audit log shows for a join from within this process. */
+    private static final String LOCAL_ADDRESS = "127.0.0.1";
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
@@ -102,12 +109,7 @@ public final class NodeJoinService {
     }
 
     private CompletionStage<JoinResponse> verify(JoinRequest request, String remoteAddress) {
-        JoinTokenCodec.Verification verification = keyring.tokens().verify(request.token());
-        if (verification instanceof JoinTokenCodec.Verification.Invalid invalid) {
-            rejections.record("join", invalid.rejection().reason(), remoteAddress);
-            return CompletableFuture.failedFuture(new CommandRejectedException(invalid.rejection()));
-        }
-        JoinToken token = ((JoinTokenCodec.Verification.Valid) verification).token();
+        JoinToken token = verifyToken(request.token(), remoteAddress);
         PublicKey tlsKey;
         try {
             tlsKey = CertificateAuthority.verifyCsr(request.certificateRequest());
@@ -127,8 +129,34 @@ public final class NodeJoinService {
                 request.services());
         Actor actor = new Actor(Actor.Kind.TOKEN, token.id().text(), remoteAddress);
         return removePredecessor(actor, requestId, command, clock.instant().plus(REPLACEMENT_TIMEOUT))
-                .thenCompose(ignored -> admit(actor, requestId, command, tlsKey))
+                .thenCompose(
+                        ignored -> admit(actor, requestId, command, () -> commit(actor, requestId, command, tlsKey)))
                 .whenComplete((response, failure) -> logResult(actor, requestId, response, failure));
+    }
+
+    /** Admits a plain WireGuard node for the embedding application. It gets no certificate, because it calls no API. */
+    CompletionStage<NodeId> joinPlain(
+            RequestId request, String tokenText, NodeName name, NodePublicKeys keys, NodeEndpoints endpoints) {
+        return CompletableFuture.supplyAsync(() -> verifyToken(tokenText, LOCAL_ADDRESS), fabric.workers())
+                .thenComposeAsync(
+                        token -> {
+                            NodeId node = DeterministicIdGenerator.node(
+                                    keyring.cluster(), token.id().text(), request);
+                            var command = new JoinNode(token.id(), node, NodeRole.PEER, name, keys, endpoints, null);
+                            Actor actor = new Actor(Actor.Kind.TOKEN, token.id().text(), LOCAL_ADDRESS);
+                            return admit(actor, request, command, () -> submit(actor, request, command))
+                                    .thenApply(joinedAt -> node);
+                        },
+                        fabric.workers());
+    }
+
+    private JoinToken verifyToken(String text, String remoteAddress) {
+        JoinTokenCodec.Verification verification = keyring.tokens().verify(text);
+        if (verification instanceof JoinTokenCodec.Verification.Invalid invalid) {
+            rejections.record("join", invalid.rejection().reason(), remoteAddress);
+            throw new CommandRejectedException(invalid.rejection());
+        }
+        return ((JoinTokenCodec.Verification.Valid) verification).token();
     }
 
     /** Returns whether a join token is currently valid according to the local replica. */
@@ -190,16 +218,17 @@ public final class NodeJoinService {
                 .thenCompose(ignored -> removePredecessor(actor, requestId, command, deadline));
     }
 
-    private CompletionStage<JoinResponse> admit(Actor actor, RequestId requestId, JoinNode command, PublicKey tlsKey) {
+    private <T> CompletionStage<T> admit(
+            Actor actor, RequestId requestId, JoinNode command, Supplier<CompletionStage<T>> commit) {
         if (rejections.shouldAudit(Objects.requireNonNull(command.token()))) {
-            return commit(actor, requestId, command, tlsKey);
+            return commit.get();
         }
         return fabric.dryRun(actor, requestId, command).thenCompose(dryRun -> {
             if (dryRun instanceof CommandOutcome.Rejected rejected) {
                 rejections.record("join", rejected.rejection().reason(), actor.remoteAddress());
                 throw new CommandRejectedException(rejected.rejection());
             }
-            return commit(actor, requestId, command, tlsKey);
+            return commit.get();
         });
     }
 
@@ -209,18 +238,24 @@ public final class NodeJoinService {
         // Issue the certificate first, so that a failure does not consume a token use. It is returned only if the node
         // is admitted.
         Bytes certificate = keyring.ca().issueEncoded(tlsKey, identity, clock.instant());
-        return fabric.submitBatched(actor, requestId, command)
+        return submit(actor, requestId, command)
                 .thenApplyAsync(
-                        outcome -> {
-                            if (outcome instanceof CommandOutcome.Rejected && command.token() != null) {
-                                rejections.recordAudited(command.token());
-                            }
-                            Revision joinedAt = outcome.orThrow().revision();
+                        joinedAt -> {
                             // A retry returns the revision of the original join, whose netmap would be out of date.
                             Revision minRevision = joinedAt.isBefore(submittedAt) ? submittedAt : joinedAt;
                             return buildResponse(fabric.view(), command.node(), minRevision, certificate);
                         },
                         fabric.workers());
+    }
+
+    /** Submits a join, and returns the revision at which the node joined. */
+    private CompletionStage<Revision> submit(Actor actor, RequestId requestId, JoinNode command) {
+        return fabric.submitBatched(actor, requestId, command).thenApply(outcome -> {
+            if (outcome instanceof CommandOutcome.Rejected && command.token() != null) {
+                rejections.recordAudited(command.token());
+            }
+            return outcome.orThrow().revision();
+        });
     }
 
     private CompletionStage<JoinResponse> rejectInvalid(CryptoException e, String remoteAddress) {
