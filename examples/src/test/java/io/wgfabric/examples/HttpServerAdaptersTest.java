@@ -104,6 +104,7 @@ class HttpServerAdaptersTest {
                 Iterator<String> lines = agent.send("GET", "/v1/watch", "", BodyHandlers.ofLines())
                         .body()
                         .iterator();
+                assertTrue(lines.next().startsWith("{\"timing\""));
                 assertTrue(lines.next().startsWith("{\"netmap\""));
                 FakeJoiningPeer.join(directory, "box-2", token);
                 assertTrue(nextUpdate(lines).contains("box-2"));

@@ -13,6 +13,8 @@ public enum ApiProblemType {
     NODE_QUARANTINED,
     /** Two hosts claim the same node identity. */
     NODE_IN_TWO_PLACES,
+    /** The agent's feature level is lower than the oldest that the manager supports. */
+    AGENT_TOO_OLD,
     CERTIFICATE_EXPIRED,
     UNAUTHENTICATED,
     /** A browser session was used in a cross-site request. */

@@ -52,7 +52,7 @@ final class SimulatedNodes implements AutoCloseable {
         this.root = root;
         this.pairReporter = pairReporter;
         var unused = timer.scheduleWithFixedDelay(
-                this::sendHeartbeats, 0, Timing.HEARTBEAT_INTERVAL.toMillis() / 2, TimeUnit.MILLISECONDS);
+                this::sendHeartbeats, 0, Timing.DEFAULT.heartbeatInterval().toMillis() / 2, TimeUnit.MILLISECONDS);
     }
 
     /** Joins a peer and starts sending its heartbeats. */
@@ -123,8 +123,11 @@ final class SimulatedNodes implements AutoCloseable {
         TrafficStats traffic =
                 new TrafficStats(newest, oldest, MEGABYTE * (1 + name.length()) * (round + 1), MEGABYTE * (round + 2));
         String version = BuildVersion.text();
-        return new Heartbeat(
-                1, new Revision(1), Revision.ZERO, version, BACKEND, live, traffic, null, null, null, null, sample);
+        return Heartbeat.builder(1, new Revision(1), Revision.ZERO, version, BACKEND)
+                .peers(live)
+                .traffic(traffic)
+                .tunnels(sample)
+                .build();
     }
 
     @Override

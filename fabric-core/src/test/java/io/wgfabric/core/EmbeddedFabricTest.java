@@ -36,6 +36,7 @@ import io.wgfabric.core.internal.replica.ReplicatedStateView;
 import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
 import io.wgfabric.core.internal.service.NodeJoinService;
 import io.wgfabric.core.internal.state.InternalCommand;
+import io.wgfabric.protocol.internal.FeatureLevels;
 import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.crypto.Certificates;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
@@ -65,7 +66,7 @@ class EmbeddedFabricTest {
             List.of(Prefix.parse("10.20.0.0/24"), Prefix.parse("fd00:1::/64")), InstantSource.system());
 
     private Instant now = Instant.parse("2026-01-01T00:00:00Z");
-    private final NodePresenceTracker presence = new NodePresenceTracker(() -> now);
+    private final NodePresenceTracker presence = new NodePresenceTracker(() -> now, Timing.DEFAULT);
     private final LeaderControlLoop controller = new LeaderControlLoop(fabric.fabric(), log(), presence, () -> now);
     private int requests;
 
@@ -96,7 +97,8 @@ class EmbeddedFabricTest {
                 new NodePublicKeys(randomKey(), randomKey()),
                 new NodeEndpoints(List.of(), 51820, 51821),
                 null,
-                Certificates.createCsr(KeyPairs.generateP256()));
+                Certificates.createCsr(KeyPairs.generateP256()),
+                FeatureLevels.LATEST);
     }
 
     private static PublicKey randomKey() {
@@ -131,7 +133,15 @@ class EmbeddedFabricTest {
         JoinRequest good = request(token.text(), "a", "j1");
         Bytes csr = Bytes.of(new byte[] {1});
         JoinRequest bad = new JoinRequest(
-                good.requestId(), good.token(), good.role(), good.name(), good.keys(), good.endpoints(), null, csr);
+                good.requestId(),
+                good.token(),
+                good.role(),
+                good.name(),
+                good.keys(),
+                good.endpoints(),
+                null,
+                csr,
+                FeatureLevels.LATEST);
         CompletionException thrown = assertThrows(CompletionException.class, () -> join(bad));
         CommandRejectedException rejected = assertInstanceOf(CommandRejectedException.class, thrown.getCause());
         assertEquals(Reason.INVALID, rejected.rejection().reason());
@@ -204,7 +214,7 @@ class EmbeddedFabricTest {
         publish(a, InterfaceSlot.SPARE);
         convergeAndTick(a);
         assertEquals(KeyRotation.Phase.MOVE_OUT, phase(a), "rotation must wait for a node that is only briefly silent");
-        now = now.plus(LeaderControlLoop.SKIP_SILENT_AFTER);
+        now = now.plus(Timing.DEFAULT.rotationSkipAfter());
         convergeAndTick(a);
         assertEquals(KeyRotation.Phase.REKEY_MAIN, phase(a));
     }
@@ -219,13 +229,14 @@ class EmbeddedFabricTest {
         publish(a, InterfaceSlot.SPARE);
         Revision moveRevision = view().revision();
         List<NodeId> awaited = List.of(b.node().id());
-        Heartbeat waiting =
-                new Heartbeat(1, moveRevision, Revision.ZERO, "test", "test", 0, null, null, null, null, awaited, null);
+        Heartbeat waiting = Heartbeat.builder(1, moveRevision, Revision.ZERO, "test", "test")
+                .pendingHandshakes(awaited)
+                .build();
         presence.recordHeartbeat(a.node().id(), waiting);
         tickAcrossDrainDelay();
         assertEquals(
                 KeyRotation.Phase.MOVE_OUT, phase(a), "rotation must wait for a peer that has only just gone silent");
-        now = now.plus(LeaderControlLoop.SKIP_SILENT_AFTER);
+        now = now.plus(Timing.DEFAULT.rotationSkipAfter());
         presence.recordHeartbeat(a.node().id(), waiting);
         tickAcrossDrainDelay();
         assertEquals(KeyRotation.Phase.REKEY_MAIN, phase(a));
@@ -261,7 +272,7 @@ class EmbeddedFabricTest {
         JoinResponse a = join(request(token(0).text(), "a", "j1"));
         submit(new Command.RotateNodeKey(a.node().id()));
         controller.tick();
-        now = now.plus(Timing.OFFLINE_AFTER);
+        now = now.plus(Timing.DEFAULT.offlineAfter());
         controller.tick();
         assertTrue(view().node(a.node().id()).orElseThrow().rotation() == null);
     }
@@ -303,7 +314,8 @@ class EmbeddedFabricTest {
                 new RejectedRequestAuditor(),
                 view -> Bytes.of(new byte[32]),
                 InstantSource.system(),
-                node -> true);
+                node -> true,
+                Timing.DEFAULT);
         NodeName name = new NodeName("worker");
         var token = issue(
                 "named",
@@ -354,7 +366,7 @@ class EmbeddedFabricTest {
     }
 
     private static Heartbeat convergedAt(Revision revision) {
-        return new Heartbeat(1, revision, revision, "test", "test", 0);
+        return Heartbeat.builder(1, revision, revision, "test", "test").build();
     }
 
     private void publish(JoinResponse node, InterfaceSlot slot) {

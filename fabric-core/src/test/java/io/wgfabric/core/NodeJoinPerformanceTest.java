@@ -36,6 +36,7 @@ import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
 import io.wgfabric.core.internal.state.InternalCommand.AdvertiseRoutes;
+import io.wgfabric.protocol.internal.FeatureLevels;
 import io.wgfabric.protocol.internal.crypto.Certificates;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
 import io.wgfabric.protocol.internal.crypto.SecretCipher;
@@ -130,7 +131,8 @@ class NodeJoinPerformanceTest {
                 new NodePublicKeys(key(2 * joined), key(2 * joined + 1)),
                 new NodeEndpoints(endpoints, 51820, 51821),
                 null,
-                CERTIFICATE_REQUEST);
+                CERTIFICATE_REQUEST,
+                FeatureLevels.LATEST);
         return fabric.admission()
                 .join(request, "192.0.2.1")
                 .toCompletableFuture()

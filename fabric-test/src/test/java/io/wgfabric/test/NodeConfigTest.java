@@ -24,6 +24,7 @@ import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.service.AgentlessDeviceMessages.SetGatewaysRequest;
 import io.wgfabric.core.internal.service.AgentlessDeviceService;
 import io.wgfabric.core.internal.state.InternalCommand;
+import io.wgfabric.protocol.internal.Timing;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -75,7 +76,11 @@ final class NodeConfigTest extends InMemoryFabricTestBase {
     void deviceHasNoConfiguration() {
         joinHub();
         var devices = new AgentlessDeviceService(
-                replica, keyring, fabric.rejections(), new NodePresenceTracker(clock), view -> sealingKey);
+                replica,
+                keyring,
+                fabric.rejections(),
+                new NodePresenceTracker(clock, Timing.DEFAULT),
+                view -> sealingKey);
         await(devices.setGateways(
                 SHOP, newRequestId(), new SetGatewaysRequest(List.of("hub"), null, null, null, null)));
         NodeName name = new NodeName("phone");

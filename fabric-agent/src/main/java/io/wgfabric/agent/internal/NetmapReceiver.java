@@ -3,6 +3,7 @@ package io.wgfabric.agent.internal;
 import io.wgfabric.api.ApiProblemType;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.NetmapStreamClient;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
@@ -116,6 +117,11 @@ final class NetmapReceiver implements AutoCloseable {
     /** Returns the ID of the open watch stream. IDs count up from 1; 0 means that none is open. */
     long currentStream() {
         return watch.currentStream();
+    }
+
+    /** Returns the timing that the managers expect of this node. */
+    public Timing timing() {
+        return watch.timing();
     }
 
     void onStream(Runnable listener) {

@@ -5,7 +5,6 @@ import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.state.KeyRotation;
 import io.wgfabric.api.node.InterfaceSlot;
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import io.wgfabric.protocol.internal.client.NetmapStreamClient;
@@ -40,6 +39,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class PresharedKeyCache {
     private static final Logger LOGGER = System.getLogger(PresharedKeyCache.class.getName());
+
+    private static final Duration FETCH_TIMEOUT = Duration.ofSeconds(5);
 
     private final WireGuardKeyStore store;
     private final ControlPlaneClient client;
@@ -173,7 +174,7 @@ final class PresharedKeyCache {
                 "/v1/nodes/" + self + "/preshared-keys",
                 new PresharedKeyRequest(pairs),
                 PresharedKeyResponse.class,
-                Timing.HEARTBEAT_INTERVAL);
+                FETCH_TIMEOUT);
         Map<PeerPair, PresharedKey> fetched = new HashMap<>();
         for (PresharedKeyResponse.IssuedKey entry : response.keys()) {
             if (pairs.contains(entry.pair())) {

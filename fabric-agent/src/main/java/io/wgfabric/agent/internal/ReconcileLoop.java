@@ -29,7 +29,6 @@ import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.internal.TunnelPath;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
@@ -193,7 +192,8 @@ final class ReconcileLoop {
         healthFile.ifPresent(file -> file.update(trafficProblem(), clock.instant()));
         Member self = receiver.self();
         boolean isGateway = self != null && self.isGateway();
-        scheduler.await(isGateway ? ReconcileScheduler.min(delay, Timing.FAILOVER_HEARTBEAT_INTERVAL) : delay);
+        scheduler.await(
+                isGateway ? ReconcileScheduler.min(delay, receiver.timing().failoverHeartbeatInterval()) : delay);
     }
 
     /** Runs one reconcile pass and returns the delay before the next one. A failure is logged and retried. */

@@ -51,9 +51,6 @@ final class StatusReporter {
     /** The number of heartbeats before another manager is chosen to receive heartbeat copies (30 minutes). */
     private static final int SECONDARY_ROTATION_PERIOD = 360;
 
-    /** How long to wait for a heartbeat response. Short enough to fail over before the node seems unresponsive. */
-    private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(3);
-
     private static final Duration UNREACHABLE_WARNING_DELAY = Duration.ofSeconds(30);
 
     /**
@@ -97,11 +94,12 @@ final class StatusReporter {
     // This field and all that follow are confined to the reporter thread.
     private final PeerStatusSampler sampler = new PeerStatusSampler();
 
-    private final IdleHeartbeatSuppressor suppressor = new IdleHeartbeatSuppressor();
+    private final IdleHeartbeatSuppressor suppressor;
 
     private HeartbeatResponse.@Nullable MonitoringAssignment duty;
 
     private boolean warnedUnreachable;
+    private boolean warnedTooOld;
     private boolean heartbeatScheduled;
 
     /** @param executor a single-threaded executor; shutting it down stops the reports */
@@ -129,16 +127,21 @@ final class StatusReporter {
         this.executor = executor;
         this.clock = clock;
         startedAt = clock.instant();
+        suppressor = new IdleHeartbeatSuppressor(receiver::timing);
         health = new DataPlaneHealth(
                 clock, task -> Agent.daemonThread(task, "fabric-probe").start(), this::reachesPeer);
     }
 
     void start() {
         paths.onRelayChange(() -> executor.execute(this::onRelayChange));
-        long period = Timing.HEARTBEAT_INTERVAL.toMillis();
-        Report periodic = () -> runHeartbeat(true);
-        ScheduledFuture<?> unused =
-                executor.scheduleWithFixedDelay(() -> attempt(periodic), 0, period, TimeUnit.MILLISECONDS);
+        executor.execute(this::runPeriodically);
+    }
+
+    /** Reads the interval anew each time, because a manager may change it. */
+    private void runPeriodically() {
+        attempt(() -> runHeartbeat(true));
+        long delayMillis = receiver.timing().heartbeatInterval().toMillis();
+        ScheduledFuture<?> unused = executor.schedule(this::runPeriodically, delayMillis, TimeUnit.MILLISECONDS);
     }
 
     /** Handles a new connection to a manager. Sends a heartbeat now if heartbeats are being skipped. */
@@ -263,7 +266,7 @@ final class StatusReporter {
         publishEndpoints();
         if (gateway.isMissingKeys()) {
             String path = "/v1/nodes/" + node + "/gateway-keys";
-            gateway.setKeys(client.call("GET", path, null, GatewayKeys.class, RESPONSE_TIMEOUT));
+            gateway.setKeys(client.call("GET", path, null, GatewayKeys.class, Timing.RESPONSE_TIMEOUT));
         }
     }
 
@@ -285,12 +288,15 @@ final class StatusReporter {
             paths.verifyRelays();
             if (e.is(ApiProblemType.CERTIFICATE_EXPIRED)) {
                 renewer.markExpired();
+            } else if (e.is(ApiProblemType.AGENT_TOO_OLD) && !warnedTooOld) {
+                LOGGER.log(Level.ERROR, "A manager rejects the heartbeats of this node: {0}", e.getMessage());
+                warnedTooOld = true;
             }
         } catch (RuntimeException | IOException e) {
             LOGGER.log(Level.WARNING, "Heartbeat failed unexpectedly", e);
         }
         if (duty != null && !receiver.isQuarantined()) {
-            scheduleHeartbeat(Timing.FAILOVER_HEARTBEAT_INTERVAL);
+            scheduleHeartbeat(receiver.timing().failoverHeartbeatInterval());
         }
     }
 
@@ -320,18 +326,17 @@ final class StatusReporter {
         ControlPlaneClient target = stream != 0 && idleStatus != null ? client.preferringStreamManager() : client;
         if (suppressor.tryCopy()) {
             client.sendToSecondary(
-                    suppressor.count() / SECONDARY_ROTATION_PERIOD, HEARTBEAT_PATH, heartbeat, RESPONSE_TIMEOUT);
+                    suppressor.count() / SECONDARY_ROTATION_PERIOD, HEARTBEAT_PATH, heartbeat, Timing.RESPONSE_TIMEOUT);
         }
         suppressor.recordSent();
-        String path = idleStatus == null ? HEARTBEAT_PATH : HEARTBEAT_PATH + "?idle=true";
-        String body = target.call("POST", path, heartbeat, String.class, RESPONSE_TIMEOUT);
+        String body = target.call("POST", HEARTBEAT_PATH, heartbeat, String.class, Timing.RESPONSE_TIMEOUT);
         lastContact = clock.instant();
         if (warnedUnreachable) {
             LOGGER.log(Level.INFO, "Connection to the managers is restored");
         }
         warnedUnreachable = false;
         HeartbeatResponse response = handleResponse(body);
-        if (Boolean.TRUE.equals(response.idle()) && idleStatus != null) {
+        if (response.probed() && idleStatus != null) {
             suppressor.enterIdle(stream, idleStatus, status.stats().reports().isEmpty());
         }
         if (receiver.currentStream() != 0 && client.canStreamLeaveOverlay()) {
@@ -362,33 +367,34 @@ final class StatusReporter {
         VerifiedNetmap verified = receiver.verified();
         PacketFilterStatus filter = filterStatus;
         String reason = filter.error();
-        return new Heartbeat(
-                current.applied().epoch(),
-                current.applied().revision(),
-                current.converged().epoch() == current.applied().epoch()
-                        ? current.converged().revision()
-                        : Revision.ZERO,
-                BuildVersion.text(),
-                filter.blocksTunnel() ? Heartbeat.NO_TUNNEL : backend.get(),
-                current.stats().livePeers(),
-                traffic,
-                renewer.caGeneration(),
-                verified != null && verified.stateVersion().equals(current.applied()) ? verified.digest() : null,
-                receiver.rejectedCount(),
-                current.pendingHandshakes(),
-                pairs,
-                reason.isEmpty() ? null : reason.substring(0, Math.min(reason.length(), Heartbeat.MAX_REASON_LENGTH)),
-                duty == null
-                        ? null
-                        : new Heartbeat.ForwardingReport(
-                                SubnetReachabilityChecker.unreachable(duty.subnets()), gateway.report()),
-                filter.exitSubnets().isEmpty()
-                        ? null
-                        : filter.exitSubnets().stream()
-                                .limit(Heartbeat.MAX_EXIT_SUBNETS)
-                                .toList(),
-                verified != null && verified.netmap().requiresUpgrade() ? UPGRADE_REQUIRED : health.failure(),
-                filter.declinedRoutes().isEmpty() ? null : filter.declinedRoutes());
+        StateVersion applied = current.applied();
+        Revision converged = current.converged().epoch() == applied.epoch()
+                ? current.converged().revision()
+                : Revision.ZERO;
+        String backendName = filter.blocksTunnel() ? Heartbeat.NO_TUNNEL : backend.get();
+        return Heartbeat.builder(applied.epoch(), applied.revision(), converged, BuildVersion.text(), backendName)
+                .peers(current.stats().livePeers())
+                .traffic(traffic)
+                .caGeneration(renewer.caGeneration())
+                .digest(verified != null && verified.stateVersion().equals(applied) ? verified.digest() : null)
+                .rejectedNetmaps(receiver.rejectedCount())
+                .pendingHandshakes(current.pendingHandshakes())
+                .tunnels(pairs)
+                .filterError(
+                        reason.isEmpty()
+                                ? null
+                                : reason.substring(0, Math.min(reason.length(), Heartbeat.MAX_REASON_LENGTH)))
+                .forwarding(
+                        duty == null
+                                ? null
+                                : new Heartbeat.ForwardingReport(
+                                        SubnetReachabilityChecker.unreachable(duty.subnets()), gateway.report()))
+                .exitSubnets(filter.exitSubnets().stream()
+                        .limit(Heartbeat.MAX_EXIT_SUBNETS)
+                        .toList())
+                .failure(verified != null && verified.netmap().requiresUpgrade() ? UPGRADE_REQUIRED : health.failure())
+                .declinedRoutes(filter.declinedRoutes())
+                .build();
     }
 
     private void scheduleHeartbeat(Duration delay) {

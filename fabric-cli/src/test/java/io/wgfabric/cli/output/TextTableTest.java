@@ -52,6 +52,7 @@ class TextTableTest extends ClusterTestBase {
     void wideNodeTableHasExtraColumns() {
         List<NodeInfo> nodes = List.of(ApiResponseFixtures.node(1, "web-1", """
                 "status":"online","addresses":["100.64.0.5"],"cause":"joined","version":"0.1.9","backend":"kernel",
+                "maxFeatureLevel":1,"rejectedNetmaps":0,
                 "peers":3,"remoteAddress":"192.0.2.7","applied":9,"tags":["site=berlin"]"""));
 
         assertEquals(
@@ -60,11 +61,11 @@ class TextTableTest extends ClusterTestBase {
         List<String> wide = NodeCommand.table(nodes, true).lines().toList();
         assertTrue(
                 wide.get(0)
-                        .matches(".* SINCE +REASON   VERSION   BACKEND   PEERS   SOURCE"
+                        .matches(".* SINCE +REASON   VERSION   LEVEL   BACKEND   PEERS   SOURCE"
                                 + " IP   APPLIED   TAGS          JOINED .*"),
                 wide.get(0));
         assertTrue(
-                wide.get(1).contains("joined   0.1.9     kernel    3       192.0.2.7   9         site=berlin"),
+                wide.get(1).contains("joined   0.1.9     1       kernel    3       192.0.2.7   9         site=berlin"),
                 wide.get(1));
     }
 

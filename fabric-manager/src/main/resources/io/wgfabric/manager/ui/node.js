@@ -23,7 +23,7 @@ const details = (node) => properties("Details", [
   ["Join token", node.token && link(node.token, "audit", { text: node.token })],
   ["Expires", node.device?.expires && relativeTime(node.device.expires)],
   ["Last seen", node.lastSeen && relativeTime(node.lastSeen)],
-  ["Agent version", node.version],
+  ["Agent version", node.version && `${node.version}, feature level ${node.maxFeatureLevel}`],
   ["WireGuard", node.backend],
   ["Transfer", (node.device ?? node.traffic) && transfer(node.device ?? node.traffic)],
 ]);

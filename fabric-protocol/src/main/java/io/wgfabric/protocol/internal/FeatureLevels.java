@@ -19,7 +19,7 @@ import java.util.Optional;
  * </ul>
  */
 public final class FeatureLevels {
-    /** The lowest level at which this build can run a cluster. A test fails if a gate is not above it. */
+    /** The lowest level at which this build can run a cluster or serve an agent. A test fails if a gate is not above it. */
     public static final int OLDEST_SUPPORTED = 1;
 
     /** The highest level that this build supports. New clusters start at this level. */
@@ -41,5 +41,13 @@ public final class FeatureLevels {
                     + "; upgrade through the releases in between");
         }
         return Optional.empty();
+    }
+
+    /** Returns why this build cannot serve an agent that supports levels up to the given one, and the remedy. */
+    public static Optional<String> findAgentIncompatibility(int maxFeatureLevel) {
+        return maxFeatureLevel >= OLDEST_SUPPORTED
+                ? Optional.empty()
+                : Optional.of("the agent is too old: it supports feature level " + maxFeatureLevel
+                        + ", but the managers need at least " + OLDEST_SUPPORTED + "; install a newer version");
     }
 }

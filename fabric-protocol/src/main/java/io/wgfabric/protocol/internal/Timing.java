@@ -2,44 +2,143 @@ package io.wgfabric.protocol.internal;
 
 import java.time.Duration;
 
-/** The intervals and deadlines that agents and managers share. */
-public final class Timing {
-    /** How often a node sends a heartbeat, unless it is idle. */
-    public static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(5);
+/**
+ * The intervals at which nodes show that they are alive, and the deadlines that depend on them. A manager sends its
+ * timing as the first line of each watch stream, and the agent follows it. The constructor checks that the values fit
+ * together, and thereby bounds what a manager can ask of an agent.
+ *
+ * @param failoverHeartbeatInterval the heartbeat interval of a gateway, and of a subnet router that has a standby
+ * @param heartbeatInterval the heartbeat interval of any other node, unless its manager probes it
+ * @param activeHeartbeatInterval the longest heartbeat interval of a probed node that has tunnels to report
+ * @param idleHeartbeatInterval the longest heartbeat interval of a probed node without an active tunnel. A second
+ *     manager gets a copy at the same interval
+ * @param keepaliveInterval the longest pause in the watch stream of a node that is not probed
+ * @param activeProbeInterval how often a manager probes the watch stream of a node with an active tunnel
+ * @param idleProbeInterval how often it probes that of a node without one
+ * @param failoverAfter the silence after which a node that uses the failover heartbeat interval is offline
+ * @param suspectAfter the silence after which any other node is suspect
+ * @param offlineAfter the silence after which it is offline; see also {@link #maxOfflineAfter}
+ * @param hubBypassAfter the silence after which a hub's spokes switch to other hubs. Its interface may keep forwarding,
+ *     but learns no new keys. This is longer than a restart, which drops no packets
+ * @param rotationSkipAfter the silence after which a key rotation stops waiting for a node. The tunnels of an offline
+ *     node may still work, and drop packets once the old key is removed
+ */
+public record Timing(
+        Duration failoverHeartbeatInterval,
+        Duration heartbeatInterval,
+        Duration activeHeartbeatInterval,
+        Duration idleHeartbeatInterval,
+        Duration keepaliveInterval,
+        Duration activeProbeInterval,
+        Duration idleProbeInterval,
+        Duration failoverAfter,
+        Duration suspectAfter,
+        Duration offlineAfter,
+        Duration hubBypassAfter,
+        Duration rotationSkipAfter) {
 
-    /**
-     * How often a manager probes the watch stream of a node that skips heartbeats. If that manager fails before it has
-     * shared a result, the node must reach another one within {@link #OFFLINE_AFTER} of the previous probe. That time
-     * has to cover two intervals, the margin of the node's read timeout, a reconnect and a round of gossip.
-     */
-    public static final Duration PROBE_INTERVAL = Duration.ofSeconds(5);
+    /** How long an agent waits for a manager before it tries another. */
+    public static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(3);
 
-    /**
-     * The probe interval of a node without an active tunnel. A result reaches all managers within
-     * {@link #SUSPECT_AFTER} of the previous one. Two intervals exceed {@link #OFFLINE_AFTER}, so the loss of a manager
-     * extends the deadline by one.
-     */
-    public static final Duration IDLE_PROBE_INTERVAL = Duration.ofSeconds(8);
+    /** How late a probe may be before the agent moves its watch stream to another manager. */
+    public static final Duration PROBE_MARGIN = Duration.ofMillis(1_500);
 
-    /**
-     * The heartbeat interval of an idle node, whose manager probes its watch stream instead. A second manager gets a
-     * copy at the same interval.
-     */
-    public static final Duration IDLE_HEARTBEAT_INTERVAL = HEARTBEAT_INTERVAL.multipliedBy(20);
+    /** The longest time until a manager shares a sign of life with the other managers. */
+    public static final Duration GOSSIP_INTERVAL = Duration.ofSeconds(1);
 
-    /** The longest heartbeat interval of a node that has tunnels to report, or whose manager is older. */
-    public static final Duration REPORT_INTERVAL = HEARTBEAT_INTERVAL.multipliedBy(5);
+    /** The longest time for which a manager defers a netmap update to an idle node. */
+    public static final Duration MAX_UPDATE_DELAY = Duration.ofSeconds(10);
 
-    /**
-     * The heartbeat interval of a node that needs fast failover. This applies to a router or gateway with a standby.
-     */
-    public static final Duration FAILOVER_HEARTBEAT_INTERVAL = Duration.ofSeconds(1);
+    /** Keeps a manager from making its agents flood the other managers. */
+    private static final Duration MIN_INTERVAL = Duration.ofMillis(500);
 
-    /** The time without a heartbeat after which a node is suspected of being offline. */
-    public static final Duration SUSPECT_AFTER = Duration.ofSeconds(11);
+    /** Bounds the intervals that depend on this deadline, so that a manager cannot hold an agent on a silent stream. */
+    private static final Duration MAX_OFFLINE_AFTER = Duration.ofSeconds(30);
 
-    /** The time without a heartbeat after which a node is offline, unless the loss of a manager extends it. */
-    public static final Duration OFFLINE_AFTER = Duration.ofSeconds(14);
+    /** Keeps a manager from hiding an agent from its second manager for long. */
+    private static final Duration MAX_DURATION = Duration.ofMinutes(2);
 
-    private Timing() {}
+    /** The timing of this build's managers, and of an agent that has not reached a manager yet. */
+    public static final Timing DEFAULT = new Timing(
+            /* failoverHeartbeatInterval= */ Duration.ofSeconds(1),
+            /* heartbeatInterval= */ Duration.ofSeconds(5),
+            /* activeHeartbeatInterval= */ Duration.ofSeconds(25),
+            /* idleHeartbeatInterval= */ Duration.ofSeconds(100),
+            /* keepaliveInterval= */ Duration.ofSeconds(2),
+            /* activeProbeInterval= */ Duration.ofSeconds(5),
+            /* idleProbeInterval= */ Duration.ofSeconds(8),
+            /* failoverAfter= */ Duration.ofSeconds(6),
+            /* suspectAfter= */ Duration.ofSeconds(11),
+            /* offlineAfter= */ Duration.ofSeconds(14),
+            /* hubBypassAfter= */ Duration.ofSeconds(40),
+            /* rotationSkipAfter= */ Duration.ofSeconds(60));
+
+    /** @throws IllegalArgumentException if the values are out of bounds or do not fit together */
+    public Timing {
+        requireAscending(
+                "heartbeat intervals",
+                failoverHeartbeatInterval,
+                heartbeatInterval,
+                activeHeartbeatInterval,
+                idleHeartbeatInterval);
+        requireAscending("keepalive and probe intervals", keepaliveInterval, activeProbeInterval, idleProbeInterval);
+        requireAscending("deadlines", failoverAfter, suspectAfter, offlineAfter, hubBypassAfter, rotationSkipAfter);
+        if (offlineAfter.compareTo(MAX_OFFLINE_AFTER) > 0) {
+            throw new IllegalArgumentException("offlineAfter must be at most " + MAX_OFFLINE_AFTER.toSeconds() + " s");
+        }
+
+        requireSharedWithin(
+                failoverAfter,
+                failoverHeartbeatInterval.plus(RESPONSE_TIMEOUT),
+                "failoverAfter must let a router retry a heartbeat on another manager");
+        requireSharedWithin(
+                suspectAfter,
+                heartbeatInterval.plus(RESPONSE_TIMEOUT),
+                "suspectAfter must let a node retry a heartbeat on another manager");
+        requireSharedWithin(
+                suspectAfter, idleProbeInterval.plus(PROBE_MARGIN), "suspectAfter must allow for a late probe");
+        requireSharedWithin(offlineAfter, suspectAfter, "offlineAfter must let the other managers confirm a suspicion");
+        // A manager may fail before it shares the answer to a probe. The node notices only when the next one is late.
+        requireSharedWithin(
+                offlineAfter,
+                activeProbeInterval.multipliedBy(2).plus(PROBE_MARGIN),
+                "offlineAfter must let a probed node outlast its manager");
+        requireSharedWithin(
+                hubBypassAfter,
+                offlineAfter.plus(idleProbeInterval),
+                "hubBypassAfter must apply only to a hub that is offline");
+    }
+
+    private static void requireAscending(String group, Duration... values) {
+        Duration previous = MIN_INTERVAL;
+        for (Duration value : values) {
+            if (value.compareTo(previous) < 0 || value.compareTo(MAX_DURATION) > 0) {
+                throw new IllegalArgumentException("the " + group + " must be in ascending order, from "
+                        + MIN_INTERVAL.toMillis() + " ms to " + MAX_DURATION.toSeconds() + " s");
+            }
+            previous = value;
+        }
+    }
+
+    /** Requires that what one manager learns after the delay reaches all managers before the deadline. */
+    private static void requireSharedWithin(Duration deadline, Duration delay, String rule) {
+        if (delay.plus(GOSSIP_INTERVAL).compareTo(deadline) >= 0) {
+            throw new IllegalArgumentException(rule);
+        }
+    }
+
+    /** Returns the silence after which even an idle node whose manager has failed is offline. */
+    public Duration maxOfflineAfter() {
+        return offlineAfter.plus(idleProbeInterval);
+    }
+
+    /** Returns how long a manager keeps probing a node after a heartbeat. It allows for one late heartbeat. */
+    public Duration probeLease() {
+        return idleHeartbeatInterval.plus(heartbeatInterval);
+    }
+
+    /** Returns how long a node's netmap may be outdated or wrong before that is reported as drift. */
+    public Duration driftAfter() {
+        return MAX_UPDATE_DELAY.plus(heartbeatInterval);
+    }
 }

@@ -2,12 +2,14 @@ package io.wgfabric.scale.agents;
 
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.protocol.internal.Timing;
+import io.wgfabric.protocol.internal.client.NetmapStreamClient;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
 import io.wgfabric.protocol.internal.netmap.MissedNetmapDeltaException;
 import io.wgfabric.protocol.internal.netmap.SignedNetmap;
 import io.wgfabric.protocol.internal.netmap.VerifiedNetmap;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
+import io.wgfabric.protocol.internal.wire.KeepaliveMode;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -42,7 +44,6 @@ final class SimulatedAgent {
 
     private static final Duration EXTENDED_CONNECT_TIMEOUT = Duration.ofSeconds(8);
     private static final long RESPONSE_TIMEOUT_NANOS = Duration.ofSeconds(12).toNanos();
-    private static final long IDLE_TIMEOUT_NANOS = Duration.ofSeconds(5).toNanos();
     private static final long TIMEOUT_CHECK_MILLIS = 500;
     private static final long MIN_BACKOFF_MILLIS = 100;
     private static final long MAX_BACKOFF_MILLIS = 3_000;
@@ -64,6 +65,7 @@ final class SimulatedAgent {
     private volatile @Nullable VerifiedNetmap verifiedNetmap;
     private volatile @Nullable WatchConnection connection;
     private volatile @Nullable Runnable firstMessageCallback;
+    private volatile Timing timing = Timing.DEFAULT;
     private volatile boolean closed;
 
     /**
@@ -104,9 +106,9 @@ final class SimulatedAgent {
     void start(Runnable onFirstMessage) {
         firstMessageCallback = onFirstMessage;
         connect();
-        long period = Timing.HEARTBEAT_INTERVAL.toMillis();
+        long period = timing.heartbeatInterval().toMillis();
         long offset = ThreadLocalRandom.current().nextLong(period);
-        tasks.add(scheduler.scheduleWithFixedDelay(this::sendHeartbeat, offset, period, TimeUnit.MILLISECONDS));
+        scheduleHeartbeat(offset);
         tasks.add(scheduler.scheduleWithFixedDelay(
                 this::checkTimeout, period, TIMEOUT_CHECK_MILLIS, TimeUnit.MILLISECONDS));
     }
@@ -168,6 +170,18 @@ final class SimulatedAgent {
         }
     }
 
+    /** Unlike a real agent, this one skips no heartbeat while it is probed, which is the worst case for a manager. */
+    private void scheduleHeartbeat(long delayMillis) {
+        Runnable heartbeat = () -> {
+            if (!closed) {
+                sendHeartbeat();
+                scheduleHeartbeat(timing.heartbeatInterval().toMillis());
+            }
+        };
+        tasks.removeIf(Future::isDone);
+        tasks.add(scheduler.schedule(heartbeat, delayMillis, TimeUnit.MILLISECONDS));
+    }
+
     private void sendHeartbeat() {
         WatchConnection current = connection;
         Session session = current == null ? null : current.session;
@@ -177,7 +191,8 @@ final class SimulatedAgent {
         }
         NetmapVersion version = netmapVersion;
         Revision revision = new Revision(version.revision());
-        Heartbeat heartbeat = new Heartbeat(version.epoch(), revision, revision, "light", Heartbeat.NO_TUNNEL, 0);
+        Heartbeat heartbeat = Heartbeat.builder(version.epoch(), revision, revision, "light", Heartbeat.NO_TUNNEL)
+                .build();
         ByteBuffer body = ByteBuffer.wrap(Json.mapper().writeValueAsBytes(heartbeat));
         HeadersFrame request = SharedHttp2Client.request("POST", current.manager, "/v1/heartbeat", JSON_HEADERS, false);
         var unused = session.newStream(request, new HeartbeatResponseListener())
@@ -227,6 +242,7 @@ final class SimulatedAgent {
         private final ByteArrayOutputStream lineBuffer = new ByteArrayOutputStream(512);
         private volatile @Nullable Session session;
         private volatile boolean established;
+        private volatile KeepaliveMode mode = KeepaliveMode.BASIC;
         private volatile long lastActivityNanos = System.nanoTime();
 
         WatchConnection(String manager) {
@@ -251,7 +267,8 @@ final class SimulatedAgent {
 
         boolean isTimedOut() {
             long idleNanos = System.nanoTime() - lastActivityNanos;
-            return session != null && idleNanos > (established ? IDLE_TIMEOUT_NANOS : RESPONSE_TIMEOUT_NANOS);
+            return session != null
+                    && idleNanos > (established ? mode.readTimeout(timing).toNanos() : RESPONSE_TIMEOUT_NANOS);
         }
 
         @Override
@@ -307,6 +324,8 @@ final class SimulatedAgent {
             return;
         }
         counters.receivedChars.add(line.length());
+        timing = NetmapStreamClient.parseTiming(line).orElse(timing);
+        source.mode = KeepaliveMode.ofLine(line).orElse(source.mode);
         NetmapVersion version = netmapVersion;
         try {
             if (line.startsWith("{\"signature\":")) {

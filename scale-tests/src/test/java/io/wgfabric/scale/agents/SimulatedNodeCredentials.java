@@ -7,6 +7,7 @@ import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.protocol.internal.FeatureLevels;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import io.wgfabric.protocol.internal.crypto.Certificates;
@@ -65,7 +66,17 @@ public record SimulatedNodeCredentials(
         NodePublicKeys nodeKeys = new NodePublicKeys(randomPublicKey(), randomPublicKey());
         Bytes csr = Certificates.createCsr(keys);
         JoinResponse response = joinWithRetry(
-                client, new JoinRequest(requestId, tokenText, NodeRole.PEER, nodeName, nodeKeys, endpoints, null, csr));
+                client,
+                new JoinRequest(
+                        requestId,
+                        tokenText,
+                        NodeRole.PEER,
+                        nodeName,
+                        nodeKeys,
+                        endpoints,
+                        null,
+                        csr,
+                        FeatureLevels.LATEST));
         X509Certificate ca = pinTrust.pinnedCa();
         SignedNetmap netmap = response.signedNetmap();
         if (ca == null || netmap == null) {

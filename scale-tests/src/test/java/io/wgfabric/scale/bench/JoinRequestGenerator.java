@@ -6,6 +6,7 @@ import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.protocol.internal.FeatureLevels;
 import io.wgfabric.protocol.internal.crypto.Certificates;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
 import io.wgfabric.protocol.internal.wire.JoinRequest;
@@ -48,7 +49,8 @@ final class JoinRequestGenerator {
                 new NodePublicKeys(randomPublicKey(), randomPublicKey()),
                 endpoints,
                 null,
-                csrs.get(Math.floorMod(nextCsr.getAndIncrement(), CSR_COUNT)));
+                csrs.get(Math.floorMod(nextCsr.getAndIncrement(), CSR_COUNT)),
+                FeatureLevels.LATEST);
     }
 
     /** Returns a random public key. Any 32 bytes are valid (RFC 7748 section 5). */

@@ -9,6 +9,7 @@ import static java.util.Map.entry;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.protocol.internal.FeatureLevels;
 import io.wgfabric.protocol.internal.crypto.Certificates;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
 import io.wgfabric.scale.chaos.ChaosHistoryRecorder.AdmittedNode;
@@ -91,7 +92,8 @@ final class ChaosWriteOperations {
                     entry("name", requestId),
                     entry("keys", Map.of("main", randomPublicKey(random), "spare", randomPublicKey(random))),
                     entry("endpoints", Map.of("addresses", List.of(), "mainPort", 51_820, "sparePort", 51_821)),
-                    entry("certificateRequest", CSR));
+                    entry("certificateRequest", CSR),
+                    entry("maxFeatureLevel", FeatureLevels.LATEST));
             return new ApiRequest("POST", "/v1/join", requestId, body);
         }
 

@@ -9,6 +9,7 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.protocol.internal.FeatureLevels;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import io.wgfabric.protocol.internal.crypto.Certificates;
@@ -126,7 +127,8 @@ final class ConcurrentJoinDriver {
                 new NodePublicKeys(newKey(), newKey()),
                 new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821),
                 null,
-                Certificates.createCsr(keyPair));
+                Certificates.createCsr(keyPair),
+                FeatureLevels.LATEST);
     }
 
     private static PublicKey newKey() {

@@ -12,6 +12,7 @@ import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.core.NodeConfig;
 import io.wgfabric.core.internal.service.DefaultNodeConfig;
+import io.wgfabric.protocol.internal.FeatureLevels;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.crypto.Certificates;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
@@ -92,7 +93,8 @@ final class PlainWireGuardNodeTest extends NamespaceTestBase {
                 keys,
                 NodeEndpoints.fixedAt(underlay, 51820),
                 null,
-                Certificates.createCsr(KeyPairs.generateP256()));
+                Certificates.createCsr(KeyPairs.generateP256()),
+                FeatureLevels.LATEST);
         JoinResponse response = Json.mapper()
                 .treeToValue(cluster.restClient().sendWithRetry("POST", "/v1/join", request), JoinResponse.class);
 

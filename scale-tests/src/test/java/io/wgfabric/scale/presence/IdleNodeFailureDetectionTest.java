@@ -141,7 +141,7 @@ final class IdleNodeFailureDetectionTest extends NamespaceTestBase {
                 "a probe to be answered", () -> !lastSeen(lostManager, idlePeer).equals(lastSeen));
         lostManager.disconnect();
         Set<String> offline = new TreeSet<>();
-        boolean peerWentOffline = Await.poll(Timing.OFFLINE_AFTER.multipliedBy(2), () -> {
+        boolean peerWentOffline = Await.poll(Timing.DEFAULT.offlineAfter().multipliedBy(2), () -> {
             offline.addAll(nodesWithStatus(survivors, "offline"::equals));
             return offline.stream().anyMatch(name -> !name.equals(lostManager.name()));
         });

@@ -2,26 +2,25 @@ package io.wgfabric.agent.internal.heartbeat;
 
 import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
+import java.time.Duration;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Skips redundant heartbeats while a node is idle. As long as the open watch stream proves liveness, the node sends
- * one only when its status changes, and every {@link Timing#IDLE_HEARTBEAT_INTERVAL}. Not thread-safe.
+ * one only when its status changes, and every {@link Timing#idleHeartbeatInterval}. Not thread-safe.
  */
 public final class IdleHeartbeatSuppressor {
-    private static final long IDLE_PERIOD = Timing.IDLE_HEARTBEAT_INTERVAL.dividedBy(Timing.HEARTBEAT_INTERVAL);
-
     /** Every Nth heartbeat is also sent to a second manager. The first might misreport this node's state. */
     private static final int COPY_PERIOD = 3;
-
-    private static final long REPORT_PERIOD = Timing.REPORT_INTERVAL.dividedBy(Timing.HEARTBEAT_INTERVAL);
 
     /**
      * The cluster size from which a new netmap is reported one heartbeat later. Every node reports the same change, and
      * the managers should deliver it to all of them first.
      */
     private static final int LARGE_CLUSTER = 50;
+
+    private final Supplier<Timing> timing;
 
     /** The number of heartbeats so far, including skipped ones. */
     private int count;
@@ -31,7 +30,8 @@ public final class IdleHeartbeatSuppressor {
     /** The number of the last heartbeat that a second manager got. None is skipped before the first copy. */
     private int lastCopy;
 
-    private long idlePeriod;
+    /** Whether the node had no active tunnel when it began to skip heartbeats. */
+    private boolean quiet;
 
     /** The status sent in the last heartbeat. Null if the manager did not allow skipping heartbeats. */
     private @Nullable Heartbeat lastStatus;
@@ -40,6 +40,19 @@ public final class IdleHeartbeatSuppressor {
 
     /** Whether a heartbeat has been skipped although the node has a newer netmap. */
     private boolean netmapReportDue;
+
+    public IdleHeartbeatSuppressor(Supplier<Timing> timing) {
+        this.timing = timing;
+    }
+
+    /** Converts an interval to a number of heartbeats. */
+    private long period(Duration interval) {
+        return interval.toMillis() / timing.get().heartbeatInterval().toMillis();
+    }
+
+    private long idlePeriod() {
+        return period(timing.get().idleHeartbeatInterval());
+    }
 
     /**
      * Skips the next heartbeat if it is redundant. Returns whether it was skipped.
@@ -52,8 +65,8 @@ public final class IdleHeartbeatSuppressor {
         if (lastStatus == null
                 || lastCopy == 0
                 || openStream != stream
-                || skipped + 1 >= idlePeriod
-                || count + 1 - lastCopy >= IDLE_PERIOD) {
+                || skipped + 1 >= (quiet ? idlePeriod() : period(timing.get().activeHeartbeatInterval()))
+                || count + 1 - lastCopy >= idlePeriod()) {
             return false;
         }
         Heartbeat current = status.get();
@@ -75,7 +88,7 @@ public final class IdleHeartbeatSuppressor {
 
     /** Returns whether a second manager should get this heartbeat too, and if so, assumes that it does. */
     public boolean tryCopy() {
-        if (count + 1 - lastCopy < (isIdle() && lastCopy > 0 ? IDLE_PERIOD : COPY_PERIOD)) {
+        if (count + 1 - lastCopy < (isIdle() && lastCopy > 0 ? idlePeriod() : COPY_PERIOD)) {
             return false;
         }
         lastCopy = count + 1;
@@ -84,7 +97,7 @@ public final class IdleHeartbeatSuppressor {
 
     /** Returns whether the heartbeat that was just skipped is halfway between two that are sent. */
     public boolean isHalfway() {
-        return skipped == IDLE_PERIOD / 2;
+        return skipped == idlePeriod() / 2;
     }
 
     /** Records that a heartbeat is being sent. This ends the idle mode, in which heartbeats are skipped. */
@@ -101,7 +114,7 @@ public final class IdleHeartbeatSuppressor {
      * @param quiet whether this node has no active tunnel
      */
     public void enterIdle(long openStream, Heartbeat status, boolean quiet) {
-        idlePeriod = quiet ? IDLE_PERIOD : REPORT_PERIOD;
+        this.quiet = quiet;
         stream = openStream;
         lastStatus = openStream == 0 ? null : status;
     }

@@ -27,7 +27,6 @@ import org.jspecify.annotations.Nullable;
  * managers need not forward to each other. Confined to the event loop.
  */
 public final class RelayClient {
-
     private static final Logger LOGGER = System.getLogger(RelayClient.class.getName());
 
     private static final long MIN_KEY_FETCH_INTERVAL_MILLIS = 10_000;

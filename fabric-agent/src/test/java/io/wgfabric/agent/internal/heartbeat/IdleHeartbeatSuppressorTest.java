@@ -5,16 +5,20 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.Revision;
+import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class IdleHeartbeatSuppressorTest {
-    private final IdleHeartbeatSuppressor suppressor = new IdleHeartbeatSuppressor();
+    private final IdleHeartbeatSuppressor suppressor = new IdleHeartbeatSuppressor(() -> Timing.DEFAULT);
 
     private static Heartbeat heartbeat(long revision) {
-        return new Heartbeat(1, new Revision(revision), new Revision(revision), "0", "kernel", 3);
+        return Heartbeat.builder(1, new Revision(revision), new Revision(revision), "0", "kernel")
+                .peers(3)
+                .build();
     }
 
     /** Returns the sequence numbers of the sent heartbeats. A number is negated if a second manager also gets it. */
@@ -76,7 +80,9 @@ class IdleHeartbeatSuppressorTest {
     @Test
     void largeClusterReportsNewNetmapOneHeartbeatLater() {
         assertEquals(List.of(1, 2, -3), sent(3, true, true));
-        Heartbeat withTunnel = new Heartbeat(1, new Revision(2), new Revision(2), "0", "kernel", 4);
+        Heartbeat withTunnel = Heartbeat.builder(1, new Revision(2), new Revision(2), "0", "kernel")
+                .peers(4)
+                .build();
 
         assertFalse(suppressor.trySkip(1, 100, () -> withTunnel), "other changes must not wait");
         assertTrue(suppressor.trySkip(1, 100, () -> heartbeat(2)));
@@ -97,5 +103,38 @@ class IdleHeartbeatSuppressorTest {
             }
         }
         assertEquals(List.of(0, 12, 27, 37), runs);
+    }
+
+    @Test
+    void followsIdleIntervalOfManager() {
+        Duration second = Duration.ofSeconds(1);
+        Timing base = Timing.DEFAULT;
+        var timing = new Timing(
+                second,
+                second,
+                second,
+                Duration.ofSeconds(7),
+                second,
+                second,
+                second,
+                base.failoverAfter(),
+                base.suspectAfter(),
+                base.offlineAfter(),
+                base.hubBypassAfter(),
+                base.rotationSkipAfter());
+        var fast = new IdleHeartbeatSuppressor(() -> timing);
+        Heartbeat status = Heartbeat.builder(1, Revision.ZERO, Revision.ZERO, "0", "kernel")
+                .build();
+        while (!fast.tryCopy()) {
+            fast.recordSent();
+        }
+        fast.recordSent();
+        fast.enterIdle(1, status, true);
+
+        int skipped = 0;
+        while (fast.trySkip(1, 2, () -> status)) {
+            skipped++;
+        }
+        assertEquals(6, skipped);
     }
 }

@@ -8,6 +8,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.internal.TunnelStatus;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
+import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.time.Instant;
 import java.util.List;
@@ -40,7 +41,8 @@ class PeerStatusSamplerTest {
     @ValueSource(ints = {1, 31, 32, 33, 62, 63, 64, 129, 999})
     void managerLearnsExactlyTheActivePairs(int count) {
         AtomicLong nanos = new AtomicLong();
-        NodePresenceTracker manager = new NodePresenceTracker(() -> Instant.EPOCH.plusNanos(nanos.incrementAndGet()));
+        NodePresenceTracker manager =
+                new NodePresenceTracker(() -> Instant.EPOCH.plusNanos(nanos.incrementAndGet()), Timing.DEFAULT);
         reports(count).forEach(report -> manager.recordHeartbeat(report.peer(), heartbeat(List.of())));
         NodeId self = NodeId.of(count);
         PeerStatusSampler sampler = new PeerStatusSampler();
@@ -58,6 +60,8 @@ class PeerStatusSamplerTest {
     }
 
     private static Heartbeat heartbeat(List<TunnelStatus> pairs) {
-        return new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0, null, null, null, null, null, pairs);
+        return Heartbeat.builder(1, Revision.ZERO, Revision.ZERO, "1", "test")
+                .tunnels(pairs)
+                .build();
     }
 }

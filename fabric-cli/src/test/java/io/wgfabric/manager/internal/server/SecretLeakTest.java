@@ -18,6 +18,7 @@ import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.manager.internal.storage.DataDirectory;
 import io.wgfabric.manager.internal.storage.OperatorCredentialFile;
 import io.wgfabric.manager.internal.storage.SealingKeyFile;
+import io.wgfabric.protocol.internal.FeatureLevels;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import io.wgfabric.protocol.internal.crypto.Certificates;
@@ -424,6 +425,7 @@ class SecretLeakTest {
                         PrivateKey.generate(new SecureRandom()).publicKey()),
                 new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821),
                 null,
-                Certificates.createCsr(keyPair));
+                Certificates.createCsr(keyPair),
+                FeatureLevels.LATEST);
     }
 }

@@ -25,13 +25,6 @@ public final class LeaderControlLoop {
     /** The time limit for one phase of a node's key rotation. It keeps a stuck node from blocking other nodes. */
     public static final Duration PHASE_TIMEOUT = Duration.ofMinutes(4);
 
-    /**
-     * How long a key rotation waits for a node that sends no heartbeats. It is measured from the last heartbeat. This
-     * exceeds the offline threshold because a node's tunnels may work while its heartbeats are late or lost, and it
-     * drops packets if the old key is removed.
-     */
-    public static final Duration SKIP_SILENT_AFTER = Duration.ofMinutes(1);
-
     private final Fabric fabric;
     private final ReplicatedLog log;
     private final RaftVoterController voters;

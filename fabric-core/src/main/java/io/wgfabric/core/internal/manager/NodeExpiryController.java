@@ -90,7 +90,7 @@ final class NodeExpiryController {
         Instant silentSince = Collections.max(List.of(
                 presence.silentSince(node.id()), leaderStart, lastQuarantined.getOrDefault(node.id(), leaderStart)));
         Duration grace = node.gracePeriod();
-        if (Duration.between(silentSince, now).compareTo(grace) >= 0 && presence.isOffline(node.id())) {
+        if (Duration.between(silentSince, now).compareTo(grace) >= 0 && presence.isSilent(node.id())) {
             var unused = submitter.submit(
                     "ephemeral:" + node.id(),
                     new RemoveNode(node.id(), MessageCode.EPHEMERAL_NODE_OFFLINE.with(grace.toSeconds())));

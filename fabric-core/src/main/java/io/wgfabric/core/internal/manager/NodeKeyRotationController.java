@@ -2,7 +2,6 @@ package io.wgfabric.core.internal.manager;
 
 import static io.wgfabric.core.internal.manager.LeaderControlLoop.DRAIN_DELAY;
 import static io.wgfabric.core.internal.manager.LeaderControlLoop.PHASE_TIMEOUT;
-import static io.wgfabric.core.internal.manager.LeaderControlLoop.SKIP_SILENT_AFTER;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
@@ -85,7 +84,7 @@ final class NodeKeyRotationController {
         boolean converged = unconverged.stream().allMatch(this::isSkipped);
         Instant convergedSince = progress.convergedSince() == null ? now : progress.convergedSince();
         phases.put(node.id(), new PhaseProgress(rotation, progress.startedAt(), converged ? convergedSince : null));
-        boolean offline = presence.status(node.id()) == NodePresenceTracker.Status.OFFLINE;
+        boolean offline = presence.isOffline(node.id());
         boolean timedOut = !now.isBefore(progress.startedAt().plus(PHASE_TIMEOUT));
         boolean drained = converged && !now.isBefore(convergedSince.plus(DRAIN_DELAY));
         if (timedOut
@@ -162,7 +161,8 @@ final class NodeKeyRotationController {
     }
 
     private boolean isSkipped(NodeId id) {
-        return stragglers.contains(id) || presence.silence(id).compareTo(SKIP_SILENT_AFTER) >= 0;
+        return stragglers.contains(id)
+                || presence.silence(id).compareTo(presence.timing().rotationSkipAfter()) >= 0;
     }
 
     private void submit(Node node, KeyRotation rotation, boolean abort, List<NodeId> unconverged) {

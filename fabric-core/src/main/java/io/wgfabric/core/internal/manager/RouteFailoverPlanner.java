@@ -10,7 +10,6 @@ import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.presence.NodePresenceTracker.DeviceSession;
 import io.wgfabric.core.internal.state.InternalCommand;
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import io.wgfabric.protocol.internal.wire.HeartbeatResponse;
 import java.time.Duration;
@@ -27,23 +26,10 @@ import org.jspecify.annotations.Nullable;
  * evaluates a single view.
  */
 public final class RouteFailoverPlanner {
-    /**
-     * How long a subnet router or gateway may send no heartbeat before it counts as failed. It allows for a manager
-     * failover.
-     */
-    static final Duration SILENT_AFTER = Duration.ofSeconds(6);
-
-    /**
-     * How long a hub may send no heartbeat before its spokes switch to other hubs. Its interface may keep forwarding
-     * but learns no new keys, so joining or rotating nodes would be unreachable. This is longer than a restart, which
-     * drops no packets, and shorter than {@link LeaderControlLoop#SKIP_SILENT_AFTER}.
-     */
-    static final Duration BYPASS_AFTER = Duration.ofSeconds(40);
-
     /** The health of a router for one subnet, from worst to best. */
     private enum RouterHealth {
         INACTIVE,
-        SILENT,
+        OFFLINE,
         LINK_DOWN,
         HEALTHY
     }
@@ -141,14 +127,14 @@ public final class RouteFailoverPlanner {
             if (hub.routing().bypassed()) {
                 if (!bypassEnabled
                         || hub.isGateway()
-                        || (presence.last(hub.id()).isPresent() && !isSilent(hub))) {
+                        || (presence.last(hub.id()).isPresent() && !presence.isOffline(hub.id()))) {
                     commands.add(new InternalCommand.BypassHub(hub.id(), false));
                 }
             } else if (hasHealthyHub
                     && hub.isActive()
                     && hub.isHub()
                     && !hub.isGateway()
-                    && presence.silence(hub.id()).compareTo(BYPASS_AFTER) >= 0) {
+                    && presence.silence(hub.id()).compareTo(presence.timing().hubBypassAfter()) >= 0) {
                 commands.add(new InternalCommand.BypassHub(hub.id(), true));
             }
         }
@@ -163,10 +149,10 @@ public final class RouteFailoverPlanner {
         return hub.isActive()
                 && hub.isHub()
                 && !hub.routing().bypassed()
-                && !isSilent(hub)
+                && !presence.isOffline(hub.id())
                 && presence.last(hub.id())
                         .filter(last -> !last.heartbeat().backend().equals(Heartbeat.NO_TUNNEL))
-                        .filter(last -> hasRunFor(last, Timing.OFFLINE_AFTER))
+                        .filter(last -> hasRunFor(last, presence.timing().offlineAfter()))
                         .isPresent();
     }
 
@@ -181,7 +167,7 @@ public final class RouteFailoverPlanner {
         return routers.stream()
                 .max(Comparator.comparing(router -> health(router, subnet)))
                 .filter(best -> health(best, subnet).compareTo(current) > 0
-                        && (current != RouterHealth.SILENT || isStable(best)));
+                        && (current != RouterHealth.OFFLINE || isStable(best)));
     }
 
     /**
@@ -189,11 +175,11 @@ public final class RouteFailoverPlanner {
      * together, the managers' connection failed, not the routers.
      */
     private boolean isStable(Node router) {
-        Duration recent = Timing.FAILOVER_HEARTBEAT_INTERVAL.multipliedBy(2);
+        Duration recent = presence.timing().failoverHeartbeatInterval().multipliedBy(2);
         return router.isDevice()
                 || presence.last(router.id())
                         .filter(last -> presence.silence(router.id()).compareTo(recent) < 0)
-                        .filter(last -> hasRunFor(last, SILENT_AFTER))
+                        .filter(last -> hasRunFor(last, presence.timing().failoverAfter()))
                         .isPresent();
     }
 
@@ -211,8 +197,8 @@ public final class RouteFailoverPlanner {
         if (!router.isActive()) {
             return RouterHealth.INACTIVE;
         }
-        if (router.isDevice() ? liveSession(router).isEmpty() : isSilent(router)) {
-            return RouterHealth.SILENT;
+        if (presence.status(router) == NodePresenceTracker.Status.OFFLINE) {
+            return RouterHealth.OFFLINE;
         }
         // Without a link report, as after an agent restart, only the active router is assumed to work.
         boolean linkUp = router.isDevice()
@@ -226,23 +212,14 @@ public final class RouteFailoverPlanner {
         return presence.last(node.id()).map(last -> last.heartbeat().forwarding());
     }
 
-    private boolean isSilent(Node node) {
-        boolean overdue = forwardingReport(node).isPresent()
-                ? presence.silence(node.id()).compareTo(SILENT_AFTER) >= 0
-                : presence.isOffline(node.id());
-        return overdue || presence.tunnelDownReason(node.id()).isPresent();
-    }
-
     private List<NodeId> liveGateways() {
         return view.routers().stream()
-                .filter(node -> node.isActive() && node.isGateway() && !isSilent(node))
+                .filter(node -> node.isActive() && node.isGateway() && !presence.isOffline(node.id()))
                 .map(Node::id)
                 .toList();
     }
 
     private Optional<DeviceSession> liveSession(Node node) {
-        return node.isDevice() && node.isActive()
-                ? presence.deviceSession(node.id()).filter(session -> session.isLive(presence.now()))
-                : Optional.empty();
+        return node.isDevice() && node.isActive() ? presence.liveSession(node.id()) : Optional.empty();
     }
 }

@@ -2,6 +2,7 @@ package io.wgfabric.core.internal.presence;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.TunnelStatus;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.core.internal.presence.PresenceGossip.HeartbeatEntry;
 import io.wgfabric.core.internal.presence.PresenceGossip.TunnelReportEntry;
@@ -28,6 +29,11 @@ import org.jspecify.annotations.Nullable;
  * Tracks which nodes are online, based on the heartbeats that reach any manager. Each manager keeps its own table and
  * gossips it to the others, bypassing the Raft log. Gossip carries ages rather than timestamps, so clock skew does not
  * matter. Thread-safe.
+ *
+ * <p>This class alone decides whether a node is online, by one rule: <strong>a node is offline if its last sign of life
+ * is older than its {@linkplain #deadline deadline}, or if it reports that it cannot pass traffic.</strong> A sign of life
+ * is a heartbeat or an answered probe. A device has no agent, so its sign of life is a handshake with a gateway, and its
+ * deadline is the lifetime of that session.
  */
 public final class NodePresenceTracker {
 
@@ -58,10 +64,10 @@ public final class NodePresenceTracker {
          * Merges two heartbeat records of a node. Returns the newer one, with the earlier "online since" time if the
          * node stayed online.
          */
-        private static LastHeartbeat merged(LastHeartbeat a, LastHeartbeat b) {
+        private static LastHeartbeat merged(LastHeartbeat a, LastHeartbeat b, Timing timing) {
             LastHeartbeat later = a.at.isBefore(b.at) ? b : a;
             LastHeartbeat earlier = a.at.isBefore(b.at) ? a : b;
-            boolean contiguous = !later.since.isAfter(earlier.at.plus(Timing.OFFLINE_AFTER));
+            boolean contiguous = !later.since.isAfter(earlier.at.plus(timing.offlineAfter()));
             return contiguous && earlier.since.isBefore(later.since)
                     ? new LastHeartbeat(later.at, earlier.since, later.receivedBy, later.remoteAddress, later.heartbeat)
                     : later;
@@ -77,7 +83,7 @@ public final class NodePresenceTracker {
             return at.minusMillis(report.handshakeMillis());
         }
 
-        public boolean isLive(Instant now) {
+        private boolean isLive(Instant now) {
             return handshake().plus(SESSION_LIFETIME).isAfter(now);
         }
 
@@ -96,17 +102,24 @@ public final class NodePresenceTracker {
     private final TunnelStatusTable pairs;
 
     private final Map<NodeId, Instant> missingSince = new ConcurrentHashMap<>();
-    private final SilenceConfirmations confirmations = new SilenceConfirmations();
+    private final SilenceConfirmations confirmations;
+    private final Timing timing;
 
     private final InstantSource clock;
     private final Instant startedAt;
     private volatile boolean receivedGossip;
 
     /** Creates a tracker. The clock must be monotonic, so that setting the time cannot mark nodes offline. */
-    public NodePresenceTracker(InstantSource clock) {
+    public NodePresenceTracker(InstantSource clock, Timing timing) {
         this.clock = clock;
+        this.timing = timing;
+        confirmations = new SilenceConfirmations(timing);
         startedAt = clock.instant();
-        pairs = new TunnelStatusTable(startedAt);
+        pairs = new TunnelStatusTable(startedAt, timing);
+    }
+
+    public Timing timing() {
+        return timing;
     }
 
     /** Returns the current time on the clock that all timestamps of this class use. */
@@ -140,7 +153,7 @@ public final class NodePresenceTracker {
         LastHeartbeat renewed = heartbeats.computeIfPresent(
                 node,
                 (id, last) -> LastHeartbeat.merged(
-                        last, new LastHeartbeat(at, at, null, last.remoteAddress(), last.heartbeat())));
+                        last, new LastHeartbeat(at, at, null, last.remoteAddress(), last.heartbeat()), timing));
         if (renewed != null) {
             pendingGossip.put(node, renewed);
         }
@@ -166,11 +179,16 @@ public final class NodePresenceTracker {
                         report.device(), new DeviceSession(node, latest.at(), report), DeviceSession::newer);
             }
         }
-        return Objects.requireNonNull(heartbeats.merge(node, latest, LastHeartbeat::merged));
+        return Objects.requireNonNull(heartbeats.merge(node, latest, (a, b) -> LastHeartbeat.merged(a, b, timing)));
     }
 
     public Optional<DeviceSession> deviceSession(NodeId device) {
         return Optional.ofNullable(deviceSessions.get(device));
+    }
+
+    /** Returns a device's session, unless it has expired. */
+    public Optional<DeviceSession> liveSession(NodeId device) {
+        return deviceSession(device).filter(session -> session.isLive(clock.instant()));
     }
 
     public Optional<LastHeartbeat> last(NodeId node) {
@@ -184,10 +202,18 @@ public final class NodePresenceTracker {
     public Status status(NodeId node) {
         boolean seen = heartbeats.containsKey(node);
         Duration silence = silence(node);
-        if (isOffline(node) || tunnelDownReason(node).isPresent()) {
+        if (isOffline(node)) {
             return Status.OFFLINE;
         }
-        return seen && silence.compareTo(Timing.SUSPECT_AFTER) < 0 ? Status.ONLINE : Status.SUSPECT;
+        return seen && silence.compareTo(timing.suspectAfter()) < 0 ? Status.ONLINE : Status.SUSPECT;
+    }
+
+    /** Like {@link #status(NodeId)}, for a node that may be a device. */
+    public Status status(Node node) {
+        if (node.isDevice()) {
+            return liveSession(node.id()).isPresent() ? Status.ONLINE : Status.OFFLINE;
+        }
+        return status(node.id());
     }
 
     /** Returns whether a node runs a WireGuard tunnel. This is assumed until its first heartbeat. */
@@ -202,16 +228,30 @@ public final class NodePresenceTracker {
         return last(node).flatMap(last -> last.heartbeat().tunnelDownReason());
     }
 
-    /**
-     * Returns whether a node has been silent for {@link Timing#OFFLINE_AFTER}. An idle node gets one
-     * {@link Timing#IDLE_PROBE_INTERVAL} more unless the other managers have confirmed its silence, because one of them may
-     * have failed to share the answer to a probe.
-     */
+    /** Returns whether the status of a node that has an agent is {@link Status#OFFLINE}. */
     public boolean isOffline(NodeId node) {
-        Duration overdue = silence(node).minus(Timing.OFFLINE_AFTER);
-        return !overdue.isNegative()
-                && (overdue.compareTo(Timing.IDLE_PROBE_INTERVAL) >= 0
-                        || last(node).filter(last -> mayMissAnswer(node, last)).isEmpty());
+        return isSilent(node) || tunnelDownReason(node).isPresent();
+    }
+
+    /** Returns whether a node is offline because it has missed its deadline, so that its agent is presumably gone. */
+    public boolean isSilent(NodeId node) {
+        return silence(node).compareTo(deadline(node)) >= 0;
+    }
+
+    /**
+     * Returns how long a node may go without a sign of life. That is the time that it needs to get one to all managers
+     * even if its own manager fails, so it depends on how often the node reports. An idle node gets one probe interval more
+     * unless the other managers have confirmed its silence, because one of them may have failed to share an answer.
+     */
+    public Duration deadline(NodeId node) {
+        LastHeartbeat last = heartbeats.get(node);
+        if (last == null) {
+            return timing.offlineAfter();
+        }
+        if (last.heartbeat().forwarding() != null) {
+            return timing.failoverAfter();
+        }
+        return mayMissAnswer(node, last) ? timing.maxOfflineAfter() : timing.offlineAfter();
     }
 
     /** Returns whether an answer may have been lost by another manager, or by this one before it restarted. */
@@ -253,7 +293,7 @@ public final class NodePresenceTracker {
      */
     public void gossip(ReplicatedLog log) {
         Instant now = clock.instant();
-        if (!receivedGossip && Duration.between(startedAt, now).compareTo(Timing.OFFLINE_AFTER) < 0) {
+        if (!receivedGossip && Duration.between(startedAt, now).compareTo(timing.offlineAfter()) < 0) {
             PresenceGossip.requestHeartbeats(log);
         }
         PresenceGossip.sendHeartbeats(log, drain(pendingGossip, (node, last) -> toGossip(node, last, now)));
@@ -282,8 +322,8 @@ public final class NodePresenceTracker {
 
     /** Omits nodes whose last heartbeat predates this process. The previous one may have received a later one. */
     private List<NodeId> idleSuspects(Instant now) {
-        Instant from = Collections.max(List.of(now.minus(Timing.OFFLINE_AFTER), startedAt));
-        Instant until = now.minus(Timing.SUSPECT_AFTER);
+        Instant from = Collections.max(List.of(now.minus(timing.offlineAfter()), startedAt));
+        Instant until = now.minus(timing.suspectAfter());
         List<NodeId> suspects = new ArrayList<>();
         heartbeats.forEach((node, last) -> {
             if (last.at().isAfter(from)

@@ -26,9 +26,6 @@ import org.jspecify.annotations.Nullable;
  * heartbeats are tracked separately from those gossiped by other managers, which may lie. Thread-safe.
  */
 public final class OutdatedNetmapDetector {
-    /** The delay before a node's outdated or wrong netmap is reported. It is three heartbeat intervals. */
-    public static final Duration GRACE_PERIOD = Timing.HEARTBEAT_INTERVAL.multipliedBy(3);
-
     /** How long a rejected netmap counts as recent. */
     public static final Duration REJECTION_WINDOW = Duration.ofMinutes(10);
 
@@ -46,7 +43,7 @@ public final class OutdatedNetmapDetector {
     private record PublishedVersion(StateVersion version, Instant since) {}
 
     /** Recently published netmap versions. Thread-safe. */
-    private static final class VersionHistory {
+    private final class VersionHistory {
         /** Recent netmap versions, oldest first. Every node should have the first one by now. */
         private final Deque<PublishedVersion> versions = new ArrayDeque<>();
 
@@ -58,11 +55,11 @@ public final class OutdatedNetmapDetector {
             }
             PublishedVersion oldest = versions.removeFirst();
             while (!versions.isEmpty()
-                    && !versions.getFirst().since().plus(GRACE_PERIOD).isAfter(now)) {
+                    && !versions.getFirst().since().plus(gracePeriod).isAfter(now)) {
                 oldest = versions.removeFirst();
             }
             versions.addFirst(oldest);
-            return oldest.since().plus(GRACE_PERIOD).isAfter(now) ? StateVersion.NONE : oldest.version();
+            return oldest.since().plus(gracePeriod).isAfter(now) ? StateVersion.NONE : oldest.version();
         }
     }
 
@@ -75,6 +72,11 @@ public final class OutdatedNetmapDetector {
     private final VersionHistory sharedHistory = new VersionHistory();
 
     private final Map<NodeId, VersionHistory> spokeHistories = new ConcurrentHashMap<>();
+    private final Duration gracePeriod;
+
+    public OutdatedNetmapDetector(Timing timing) {
+        gracePeriod = timing.driftAfter();
+    }
 
     /**
      * Checks whether a node's heartbeat reports the expected netmap.
@@ -137,19 +139,16 @@ public final class OutdatedNetmapDetector {
                 source,
                 new Mismatch(now, now, description, false),
                 (previous, ignored) -> new Mismatch(previous.since(), now, description, previous.reported()));
-        if (!mismatch.reported() && !mismatch.since().plus(GRACE_PERIOD).isAfter(now)) {
+        if (!mismatch.reported() && !mismatch.since().plus(gracePeriod).isAfter(now)) {
             mismatches.put(source, new Mismatch(mismatch.since(), now, description, true));
             driftCount.increment();
             String message = "Node {0} has lacked the current network configuration for {2} s ({1});"
                     + " check for a connection problem or a compromised manager";
-            LOGGER.log(Level.WARNING, message, source.node(), description, GRACE_PERIOD.toSeconds());
+            LOGGER.log(Level.WARNING, message, source.node(), description, gracePeriod.toSeconds());
         }
     }
 
-    private void count(NodeId node, @Nullable Long total, Instant now) {
-        if (total == null) {
-            return;
-        }
+    private void count(NodeId node, long total, Instant now) {
         Long previous = rejectionTotals.put(node, total);
         long increase = previous == null || total < previous ? total : total - previous;
         rejectedCount.add(increase);

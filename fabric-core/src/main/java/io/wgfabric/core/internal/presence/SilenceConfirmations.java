@@ -1,8 +1,5 @@
 package io.wgfabric.core.internal.presence;
 
-import static io.wgfabric.protocol.internal.Timing.IDLE_PROBE_INTERVAL;
-import static io.wgfabric.protocol.internal.Timing.OFFLINE_AFTER;
-
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.protocol.internal.Timing;
 import java.time.Instant;
@@ -16,14 +13,14 @@ import java.util.concurrent.ConcurrentHashMap;
 final class SilenceConfirmations {
     private record Suspicion(String manager, NodeId node) {}
 
-    /** The period in which a manager has sent datagrams without a gap of {@link Timing#OFFLINE_AFTER}. */
+    /** The period in which a manager has sent datagrams without a gap of {@link Timing#offlineAfter}. */
     private record Activity(Instant first, Instant last) {
-        Activity followedBy(Activity next) {
-            return next.first.isAfter(last.plus(OFFLINE_AFTER)) ? next : new Activity(first, next.last);
+        Activity followedBy(Activity next, Timing timing) {
+            return next.first.isAfter(last.plus(timing.offlineAfter())) ? next : new Activity(first, next.last);
         }
 
-        boolean isNear(Instant time) {
-            return last.isAfter(time.minus(OFFLINE_AFTER)) && first.isBefore(time.plus(OFFLINE_AFTER));
+        boolean isNear(Instant time, Timing timing) {
+            return last.isAfter(time.minus(timing.offlineAfter())) && first.isBefore(time.plus(timing.offlineAfter()));
         }
     }
 
@@ -33,8 +30,14 @@ final class SilenceConfirmations {
     /** When another manager last reported a node as suspect. */
     private final Map<Suspicion, Instant> suspicions = new ConcurrentHashMap<>();
 
+    private final Timing timing;
+
+    SilenceConfirmations(Timing timing) {
+        this.timing = timing;
+    }
+
     void recordActivity(String manager, Instant now) {
-        managers.merge(manager, new Activity(now, now), Activity::followedBy);
+        managers.merge(manager, new Activity(now, now), (previous, next) -> previous.followedBy(next, timing));
     }
 
     void recordSuspicion(String manager, NodeId node, Instant now) {
@@ -44,9 +47,9 @@ final class SilenceConfirmations {
     /** Returns whether every other manager that was active when the node fell silent has reported it as suspect. */
     boolean isConfirmed(NodeId node, Instant silentSince) {
         // An earlier report refers to an earlier silence.
-        Instant nextProbe = silentSince.plus(IDLE_PROBE_INTERVAL);
+        Instant nextProbe = silentSince.plus(timing.idleProbeInterval());
         return managers.entrySet().stream()
-                .filter(manager -> manager.getValue().isNear(silentSince))
+                .filter(manager -> manager.getValue().isNear(silentSince, timing))
                 .map(Map.Entry::getKey)
                 .filter(manager -> !manager.equals(node.text()))
                 .map(manager -> suspicions.get(new Suspicion(manager, node)))
@@ -55,7 +58,7 @@ final class SilenceConfirmations {
 
     /** Removes the records that are too old to affect any node's deadline. */
     void expire(Instant now) {
-        Instant expiry = now.minus(OFFLINE_AFTER.multipliedBy(2).plus(IDLE_PROBE_INTERVAL));
+        Instant expiry = now.minus(timing.offlineAfter().multipliedBy(2).plus(timing.idleProbeInterval()));
         managers.values().removeIf(activity -> expiry.isAfter(activity.last()));
         suspicions.values().removeIf(expiry::isAfter);
     }

@@ -55,10 +55,12 @@ final class TunnelStatusTable {
          * Returns the time before which this node's tunnel reports count as stale. They should have been resent
          * twice by now.
          */
-        long staleBefore() {
+        long staleBefore(Timing timing) {
             long pairs = Arrays.stream(reportedAt).filter(at -> at != NONE).count();
             long heartbeats = 1 + pairs / (Heartbeat.MAX_TUNNELS - 1);
-            return (long) lastReportAt - STALE_MARGIN_SECONDS - 2 * heartbeats * Timing.REPORT_INTERVAL.toSeconds();
+            return (long) lastReportAt
+                    - STALE_MARGIN_SECONDS
+                    - 2 * heartbeats * timing.activeHeartbeatInterval().toSeconds();
         }
 
         void clear(int index) {
@@ -71,11 +73,13 @@ final class TunnelStatusTable {
     }
 
     private final Instant origin;
+    private final Timing timing;
     private final Map<NodeId, Integer> indexes = new HashMap<>();
     private final List<@Nullable NodeId> nodes = new ArrayList<>();
     private final List<Row> rows = new ArrayList<>();
 
-    TunnelStatusTable(Instant origin) {
+    TunnelStatusTable(Instant origin, Timing timing) {
+        this.timing = timing;
         this.origin = origin;
     }
 
@@ -145,7 +149,7 @@ final class TunnelStatusTable {
             return List.of();
         }
         Row row = rows.get(index);
-        long cutoff = row.staleBefore();
+        long cutoff = row.staleBefore(timing);
         long now = seconds(at);
         List<TunnelStatus> reports = new ArrayList<>();
         for (int other = 0; other < row.reportedAt.length; other++) {

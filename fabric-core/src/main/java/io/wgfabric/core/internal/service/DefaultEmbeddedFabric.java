@@ -31,6 +31,7 @@ import io.wgfabric.core.internal.manager.ClusterKeyring;
 import io.wgfabric.core.internal.manager.NetmapPublisher;
 import io.wgfabric.core.internal.manager.RejectedRequestAuditor;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
+import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.crypto.SecretCipher;
 import java.security.SecureRandom;
@@ -85,7 +86,14 @@ public final class DefaultEmbeddedFabric implements EmbeddedFabric {
         NetmapPublisher netmaps = NetmapPublisher.of(fabric, keyring);
         RejectedRequestAuditor rejections = new RejectedRequestAuditor();
         NodeJoinService admission = new NodeJoinService(
-                fabric, keyring, netmaps, rejections, view -> sealingKey, fabric.clock(), node -> false);
+                fabric,
+                keyring,
+                netmaps,
+                rejections,
+                view -> sealingKey,
+                fabric.clock(),
+                node -> false,
+                Timing.DEFAULT);
         return new DefaultEmbeddedFabric(fabric, keyring, netmaps, rejections, admission);
     }
 

@@ -64,16 +64,14 @@ public final class NodeJoinService {
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
-    private static final Duration REPLACEMENT_TIMEOUT =
-            Timing.OFFLINE_AFTER.plus(Timing.IDLE_PROBE_INTERVAL).plusSeconds(2);
-
     private final FabricStateReplica fabric;
     private final ClusterKeyring keyring;
     private final NetmapPublisher netmaps;
     private final RejectedRequestAuditor rejections;
     private final Function<FabricStateView, Bytes> sealingKey;
     private final InstantSource clock;
-    private final Predicate<NodeId> isOffline;
+    private final Predicate<NodeId> isSilent;
+    private final Duration replacementTimeout;
 
     public NodeJoinService(
             FabricStateReplica fabric,
@@ -82,14 +80,16 @@ public final class NodeJoinService {
             RejectedRequestAuditor rejections,
             Function<FabricStateView, Bytes> sealingKey,
             InstantSource clock,
-            Predicate<NodeId> isOffline) {
+            Predicate<NodeId> isSilent,
+            Timing timing) {
         this.fabric = fabric;
         this.keyring = keyring;
         this.netmaps = netmaps;
         this.rejections = rejections;
         this.sealingKey = sealingKey;
         this.clock = clock;
-        this.isOffline = isOffline;
+        this.isSilent = isSilent;
+        replacementTimeout = timing.maxOfflineAfter().plusSeconds(2);
     }
 
     /**
@@ -128,7 +128,7 @@ public final class NodeJoinService {
                 request.endpoints(),
                 request.services());
         Actor actor = new Actor(Actor.Kind.TOKEN, token.id().text(), remoteAddress);
-        return removePredecessor(actor, requestId, command, clock.instant().plus(REPLACEMENT_TIMEOUT))
+        return removePredecessor(actor, requestId, command, clock.instant().plus(replacementTimeout))
                 .thenCompose(
                         ignored -> admit(actor, requestId, command, () -> commit(actor, requestId, command, tlsKey)))
                 .whenComplete((response, failure) -> logResult(actor, requestId, response, failure));
@@ -200,7 +200,7 @@ public final class NodeJoinService {
         if (predecessor == null) {
             return CompletableFuture.completedFuture(null);
         }
-        if (isOffline.test(predecessor.id())) {
+        if (isSilent.test(predecessor.id())) {
             RequestId request = new RequestId("succeeded:" + predecessor.id());
             RemoveNode remove = new RemoveNode(predecessor.id(), MessageCode.EPHEMERAL_NODE_REPLACED.with());
             return fabric.dryRun(actor, requestId, command)

@@ -12,6 +12,7 @@ import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.internal.TunnelStatus;
 import io.wgfabric.api.node.TrafficStats;
 import io.wgfabric.core.internal.state.GoldenSnapshotFixtures;
+import io.wgfabric.protocol.internal.FeatureLevels;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.crypto.CaCertificate;
 import io.wgfabric.protocol.internal.wire.CertificateRequest;
@@ -54,22 +55,18 @@ class JsonTest {
                 GoldenFileFixtures.KEYS,
                 GoldenFileFixtures.ENDPOINTS,
                 GoldenFileFixtures.SERVICES,
-                GoldenFileFixtures.bytes(5, 3)));
-        values.add(new Heartbeat(
-                1,
-                new Revision(7),
-                Revision.ZERO,
-                "1.2.3",
-                "kernel",
-                3,
-                new TrafficStats(4L, null, 5, Long.MAX_VALUE),
-                1,
-                GoldenFileFixtures.bytes(32, 4),
-                0L,
-                List.of(GoldenFileFixtures.NODE),
-                List.of(TunnelStatus.direct(GoldenFileFixtures.NODE, 12L))));
+                GoldenFileFixtures.bytes(5, 3),
+                FeatureLevels.LATEST));
+        values.add(Heartbeat.builder(1, new Revision(7), Revision.ZERO, "1.2.3", "kernel")
+                .peers(3)
+                .traffic(new TrafficStats(4L, null, 5, Long.MAX_VALUE))
+                .caGeneration(1)
+                .digest(GoldenFileFixtures.bytes(32, 4))
+                .pendingHandshakes(List.of(GoldenFileFixtures.NODE))
+                .tunnels(List.of(TunnelStatus.direct(GoldenFileFixtures.NODE, 12L)))
+                .build());
         values.add(new HeartbeatResponse(null, true));
-        values.add(new HeartbeatResponse(new HeartbeatResponse.MonitoringAssignment(List.of(), List.of()), null));
+        values.add(new HeartbeatResponse(new HeartbeatResponse.MonitoringAssignment(List.of(), List.of()), false));
         values.add(new CertificateRequest(GoldenFileFixtures.bytes(5, 5)));
         values.add(new CertificateResponse(GoldenFileFixtures.bytes(5, 6), List.of(CA)));
         values.add(new PresharedKeyRequest(List.of(pair)));
@@ -134,8 +131,8 @@ class JsonTest {
 
     @Test
     void ignoresUnknownFieldsOnlyWhenTolerant() {
-        byte[] newer = "{\"next\":{\"of\":[1]},\"idle\":true}".getBytes(StandardCharsets.UTF_8);
-        assertEquals(true, Json.readTolerant(newer, HeartbeatResponse.class).idle());
+        byte[] newer = "{\"next\":{\"of\":[1]},\"probed\":true}".getBytes(StandardCharsets.UTF_8);
+        assertEquals(true, Json.readTolerant(newer, HeartbeatResponse.class).probed());
         assertThrows(JacksonException.class, () -> Json.read(newer, HeartbeatResponse.class));
     }
 

@@ -37,6 +37,7 @@ import io.wgfabric.core.internal.state.InternalCommand;
 import io.wgfabric.core.internal.state.TestStateMachine;
 import io.wgfabric.core.internal.state.model.CommandEnvelope;
 import io.wgfabric.core.internal.state.model.FabricState;
+import io.wgfabric.protocol.internal.FeatureLevels;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.crypto.CaCertificate;
 import io.wgfabric.protocol.internal.crypto.CaPin;
@@ -262,7 +263,8 @@ final class FuzzTargets {
                 TestStateMachine.keys(7),
                 new NodeEndpoints(List.of(Address.parse("192.0.2.1"), Address.parse("fd00::1")), 51820, 51821),
                 null,
-                corpus.request());
+                corpus.request(),
+                FeatureLevels.LATEST);
         JoinResponse response = new JoinResponse(
                 FuzzCorpus.CLUSTER,
                 JoinResponse.NewNode.of(state.find(NodeId.of(3)).orElseThrow()),
@@ -272,19 +274,16 @@ final class FuzzTargets {
                 null,
                 Bytes.of(new byte[32]),
                 List.of("m1:7800"));
-        Heartbeat heartbeat = new Heartbeat(
-                1,
-                new Revision(5),
-                new Revision(4),
-                "1.0",
-                "kernel",
-                3,
-                new TrafficStats(1L, 2L, 3, 4),
-                2,
-                Bytes.of(new byte[32]),
-                1L,
-                List.of(NodeId.of(3)),
-                List.of(TunnelStatus.direct(NodeId.of(3), 12L), TunnelStatus.viaHub(NodeId.of(4), NodeId.of(3))));
+        Heartbeat heartbeat = Heartbeat.builder(1, new Revision(5), new Revision(4), "1.0", "kernel")
+                .peers(3)
+                .traffic(new TrafficStats(1L, 2L, 3, 4))
+                .caGeneration(2)
+                .digest(Bytes.of(new byte[32]))
+                .rejectedNetmaps(1L)
+                .pendingHandshakes(List.of(NodeId.of(3)))
+                .tunnels(List.of(
+                        TunnelStatus.direct(NodeId.of(3), 12L), TunnelStatus.viaHub(NodeId.of(4), NodeId.of(3))))
+                .build();
         Netmap netmap = netmapOf(state);
         List<byte[]> wire = new ArrayList<>();
         NetmapDelta delta =

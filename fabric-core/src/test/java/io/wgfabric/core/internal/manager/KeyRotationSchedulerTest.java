@@ -19,6 +19,7 @@ import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.replica.ReplicatedStateView;
 import io.wgfabric.core.internal.state.InternalCommand;
 import io.wgfabric.core.internal.state.TestStateMachine;
+import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.time.Duration;
 import java.time.Instant;
@@ -32,7 +33,7 @@ class KeyRotationSchedulerTest {
     private static final int BATCH_SIZE = 3;
 
     private final TestStateMachine commands = TestStateMachine.bootstrapped("10.0.0.0/24");
-    private final NodePresenceTracker presence = new NodePresenceTracker(() -> TestStateMachine.START);
+    private final NodePresenceTracker presence = new NodePresenceTracker(() -> TestStateMachine.START, Timing.DEFAULT);
     private final KeyRotationScheduler scheduler = new KeyRotationScheduler();
 
     @BeforeEach
@@ -41,7 +42,10 @@ class KeyRotationSchedulerTest {
         for (long node = NODES; node >= 1; node--) {
             commands.now = commands.now.plusSeconds(1);
             commands.join(token, node).orThrow();
-            presence.recordHeartbeat(NodeId.of(node), new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0));
+            presence.recordHeartbeat(
+                    NodeId.of(node),
+                    Heartbeat.builder(1, Revision.ZERO, Revision.ZERO, "1", "test")
+                            .build());
         }
         commands.commit(new Command.SetMeshSettings(new MeshSettings(Topology.MESH, MONTH)));
     }
@@ -83,7 +87,9 @@ class KeyRotationSchedulerTest {
         Instant now = commands.node(NODES).keysValidSince().plus(MONTH);
         presence.retain(node -> !node.equals(NodeId.of(NODES)));
         assertEquals(List.of(), due(now));
-        presence.recordHeartbeat(NodeId.of(NODES), new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0));
+        presence.recordHeartbeat(
+                NodeId.of(NODES),
+                Heartbeat.builder(1, Revision.ZERO, Revision.ZERO, "1", "test").build());
         commands.commit(new Command.QuarantineNode(NodeId.of(NODES), "lost"));
         assertEquals(List.of(), due(now));
     }
@@ -93,7 +99,9 @@ class KeyRotationSchedulerTest {
         Instant now = commands.node(NODES).keysValidSince().plus(MONTH);
         presence.retain(node -> !node.equals(NodeId.of(NODES)));
         presence.recordHeartbeat(
-                NodeId.of(NODES), new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", Heartbeat.NO_TUNNEL, 0));
+                NodeId.of(NODES),
+                Heartbeat.builder(1, Revision.ZERO, Revision.ZERO, "1", Heartbeat.NO_TUNNEL)
+                        .build());
         assertEquals(List.of(), due(now));
     }
 

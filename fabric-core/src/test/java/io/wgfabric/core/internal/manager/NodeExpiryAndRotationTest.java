@@ -29,6 +29,7 @@ import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.state.InternalCommand;
 import io.wgfabric.core.internal.state.TestStateMachine;
+import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -59,7 +60,7 @@ class NodeExpiryAndRotationTest {
     @AutoClose
     private final FabricStateReplica fabric = FabricStateReplica.open(new InMemoryReplicatedLog(), clock);
 
-    private final NodePresenceTracker presence = new NodePresenceTracker(clock);
+    private final NodePresenceTracker presence = new NodePresenceTracker(clock, Timing.DEFAULT);
     private final LeaderControlLoop controller = new LeaderControlLoop(fabric, log(), presence, clock);
     private int requests;
 
@@ -99,7 +100,9 @@ class NodeExpiryAndRotationTest {
     }
 
     private void heartbeat() {
-        presence.recordHeartbeat(NODE, new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0));
+        presence.recordHeartbeat(
+                NODE,
+                Heartbeat.builder(1, Revision.ZERO, Revision.ZERO, "1", "test").build());
     }
 
     private boolean isMember() {
@@ -142,8 +145,9 @@ class NodeExpiryAndRotationTest {
         joinEphemeral(ClusterLimits.MIN_EPHEMERAL_GRACE);
         presence.recordHeartbeat(
                 NODE,
-                new Heartbeat(
-                        1, Revision.ZERO, Revision.ZERO, "1", "test", 0, null, null, null, null, null, List.of()));
+                Heartbeat.builder(1, Revision.ZERO, Revision.ZERO, "1", "test")
+                        .tunnels(List.of())
+                        .build());
         presence.onGossip("lost", "{\"heartbeats\":[]}".getBytes(StandardCharsets.UTF_8));
         advance(Duration.ofSeconds(21));
         assertTrue(isMember());
@@ -182,8 +186,10 @@ class NodeExpiryAndRotationTest {
     void gossipedHeartbeatResetsGracePeriod() {
         joinEphemeral(null);
         advance(GRACE.minusSeconds(10));
-        NodePresenceTracker other = new NodePresenceTracker(clock);
-        other.recordHeartbeat(NODE, new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0));
+        NodePresenceTracker other = new NodePresenceTracker(clock, Timing.DEFAULT);
+        other.recordHeartbeat(
+                NODE,
+                Heartbeat.builder(1, Revision.ZERO, Revision.ZERO, "1", "test").build());
         other.gossip(stub(ReplicatedLog.class, (proxy, method, arguments) -> {
             presence.onGossip("other", (byte[]) arguments[0]);
             return null;
@@ -277,8 +283,10 @@ class NodeExpiryAndRotationTest {
     private void reportConverged(List<NodeId> awaited, NodeId... nodes) {
         StateVersion version = fabric.view().stateVersion();
         Revision converged = awaited.isEmpty() ? version.revision() : Revision.ZERO;
-        Heartbeat heartbeat = new Heartbeat(
-                version.epoch(), version.revision(), converged, "1", "test", 2, null, null, null, null, awaited, null);
+        Heartbeat heartbeat = Heartbeat.builder(version.epoch(), version.revision(), converged, "1", "test")
+                .peers(2)
+                .pendingHandshakes(awaited)
+                .build();
         for (NodeId node : nodes) {
             presence.recordHeartbeat(node, heartbeat);
         }
@@ -301,7 +309,7 @@ class NodeExpiryAndRotationTest {
                 new InternalCommand.PublishKey(NODE, InterfaceSlot.SPARE, TestStateMachine.key(9)));
         assertEquals(KeyRotation.Phase.MOVE_OUT, phase());
         Duration elapsed = Duration.ZERO;
-        while (elapsed.compareTo(LeaderControlLoop.SKIP_SILENT_AFTER.minusSeconds(1)) < 0) {
+        while (elapsed.compareTo(Timing.DEFAULT.rotationSkipAfter().minusSeconds(1)) < 0) {
             reportConverged(List.of(silent), NODE, online);
             advance(Duration.ofSeconds(1));
             elapsed = elapsed.plusSeconds(1);

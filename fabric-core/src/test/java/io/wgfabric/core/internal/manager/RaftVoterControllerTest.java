@@ -16,6 +16,7 @@ import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.state.TestStateMachine;
+import io.wgfabric.protocol.internal.Timing;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,7 +41,7 @@ class RaftVoterControllerTest {
     private final Set<String> voters = new TreeSet<>(Set.of(M1, M2, M3));
     private final Set<String> connected = new TreeSet<>(voters);
     private final LeaderControlLoop controller =
-            new LeaderControlLoop(fabric, log(), new NodePresenceTracker(CLOCK), CLOCK);
+            new LeaderControlLoop(fabric, log(), new NodePresenceTracker(CLOCK, Timing.DEFAULT), CLOCK);
     private int requests;
 
     /** Returns a stub Raft log that acts as the leader and records which voters are added or removed. */

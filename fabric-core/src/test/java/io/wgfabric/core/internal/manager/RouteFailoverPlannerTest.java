@@ -23,6 +23,7 @@ import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.state.InternalCommand;
 import io.wgfabric.core.internal.state.TestStateMachine;
+import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.wire.AgentlessDeviceStatus;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
@@ -56,7 +57,7 @@ class RouteFailoverPlannerTest {
     @AutoClose
     private final FabricStateReplica fabric = FabricStateReplica.open(new InMemoryReplicatedLog(), () -> now);
 
-    private final NodePresenceTracker presence = new NodePresenceTracker(() -> now);
+    private final NodePresenceTracker presence = new NodePresenceTracker(() -> now, Timing.DEFAULT);
     private final Set<NodeId> linkDown = new HashSet<>();
     private final Map<NodeId, Instant> handshakes = new HashMap<>();
     private int requests;
@@ -107,24 +108,9 @@ class RouteFailoverPlannerTest {
                 .map(age -> new AgentlessDeviceStatus(PHONE, PHONE_ENDPOINT, age, 1, 1))
                 .toList();
         var report = new Heartbeat.ForwardingReport(linkDown.contains(node) ? List.of(SITE) : List.of(), devices);
-        return new Heartbeat(
-                1,
-                Revision.ZERO,
-                Revision.ZERO,
-                "1",
-                "test",
-                0,
-                null,
-                null,
-                null,
-                null,
-                null,
-                null,
-                null,
-                report,
-                null,
-                null,
-                null);
+        return Heartbeat.builder(1, Revision.ZERO, Revision.ZERO, "1", "test")
+                .forwarding(report)
+                .build();
     }
 
     private void assertActiveRouter(NodeId router) {

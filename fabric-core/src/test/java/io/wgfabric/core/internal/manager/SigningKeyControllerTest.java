@@ -15,6 +15,7 @@ import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.state.InternalCommand;
 import io.wgfabric.core.internal.state.InternalCommand.RotateSigningKey;
 import io.wgfabric.core.internal.state.TestStateMachine;
+import io.wgfabric.protocol.internal.Timing;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -36,7 +37,7 @@ class SigningKeyControllerTest {
     private final FabricStateReplica fabric = FabricStateReplica.open(log, clock);
 
     private final LeaderControlLoop controller =
-            new LeaderControlLoop(fabric, log, new NodePresenceTracker(clock), clock);
+            new LeaderControlLoop(fabric, log, new NodePresenceTracker(clock, Timing.DEFAULT), clock);
     private int requests;
 
     private void submit(Command command) {

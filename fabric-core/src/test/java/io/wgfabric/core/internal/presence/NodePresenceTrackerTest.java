@@ -22,19 +22,21 @@ class NodePresenceTrackerTest {
 
     private Instant now = Instant.parse("2026-01-01T00:00:00Z");
     private final InstantSource clock = () -> now;
-    private final NodePresenceTracker presence = new NodePresenceTracker(clock);
+    private final NodePresenceTracker presence = new NodePresenceTracker(clock, Timing.DEFAULT);
 
     private static Heartbeat heartbeat(long revision) {
-        return new Heartbeat(1, new Revision(revision), new Revision(revision), "0", "kernel", 3);
+        return Heartbeat.builder(1, new Revision(revision), new Revision(revision), "0", "kernel")
+                .peers(3)
+                .build();
     }
 
     @Test
     void silentNodeBecomesSuspectThenOffline() {
         presence.recordHeartbeat(NODE, heartbeat(1));
         assertEquals(Status.ONLINE, presence.status(NODE));
-        now = now.plus(Timing.SUSPECT_AFTER);
+        now = now.plus(Timing.DEFAULT.suspectAfter());
         assertEquals(Status.SUSPECT, presence.status(NODE));
-        now = now.plus(Timing.OFFLINE_AFTER);
+        now = now.plus(Timing.DEFAULT.offlineAfter());
         assertEquals(Status.OFFLINE, presence.status(NODE));
     }
 
@@ -49,7 +51,7 @@ class NodePresenceTrackerTest {
         now = now.plusSeconds(10);
         presence.confirmAlive(NODE, Duration.ofSeconds(1));
         presence.confirmAlive(NODE, Duration.ofSeconds(5));
-        NodePresenceTracker other = new NodePresenceTracker(clock);
+        NodePresenceTracker other = new NodePresenceTracker(clock, Timing.DEFAULT);
         presence.gossip(ReplicatedLogStub.create(datagram -> other.onGossip("m1", datagram)));
 
         assertEquals(
@@ -60,7 +62,7 @@ class NodePresenceTrackerTest {
     @Test
     void newManagerWaitsBeforeMarkingNodesOffline() {
         assertEquals(Status.SUSPECT, presence.status(NODE));
-        now = now.plus(Timing.OFFLINE_AFTER).minusMillis(1);
+        now = now.plus(Timing.DEFAULT.offlineAfter()).minusMillis(1);
         assertEquals(Status.SUSPECT, presence.status(NODE));
         now = now.plusMillis(1);
         assertEquals(Status.OFFLINE, presence.status(NODE));
@@ -68,7 +70,7 @@ class NodePresenceTrackerTest {
 
     @Test
     void gossipPreservesHeartbeatAge() {
-        NodePresenceTracker other = new NodePresenceTracker(clock);
+        NodePresenceTracker other = new NodePresenceTracker(clock, Timing.DEFAULT);
         byte[][] sent = new byte[1][];
         presence.recordHeartbeat(NODE, "192.0.2.7", heartbeat(7));
         now = now.plusSeconds(2);
@@ -81,7 +83,7 @@ class NodePresenceTrackerTest {
 
     @Test
     void olderGossipDoesNotReplaceNewerHeartbeat() {
-        NodePresenceTracker other = new NodePresenceTracker(clock);
+        NodePresenceTracker other = new NodePresenceTracker(clock, Timing.DEFAULT);
         byte[][] sent = new byte[1][];
         presence.recordHeartbeat(NODE, heartbeat(1));
         now = now.plus(Duration.ofSeconds(3));
@@ -100,7 +102,8 @@ class NodePresenceTrackerTest {
     /** A pair of managers with a clock skew of one hour. They exchange heartbeats. */
     private final class SkewedManagers {
         private final NodePresenceTracker sender = presence;
-        private final NodePresenceTracker receiver = new NodePresenceTracker(() -> now.plusSeconds(3600));
+        private final NodePresenceTracker receiver =
+                new NodePresenceTracker(() -> now.plusSeconds(3600), Timing.DEFAULT);
 
         void gossip() {
             sender.gossip(ReplicatedLogStub.create(datagram -> receiver.onGossip("m1", datagram)));
@@ -124,8 +127,9 @@ class NodePresenceTrackerTest {
     }
 
     private static Heartbeat idleHeartbeat() {
-        return new Heartbeat(
-                1, Revision.ZERO, Revision.ZERO, "0", "kernel", 0, null, null, null, null, null, List.of());
+        return Heartbeat.builder(1, Revision.ZERO, Revision.ZERO, "0", "kernel")
+                .tunnels(List.of())
+                .build();
     }
 
     /**
@@ -134,9 +138,9 @@ class NodePresenceTrackerTest {
      * @param firstManager runs once per second, and returns whether the gossip of {@link #presence} is delivered
      */
     private int secondsUntilOffline(Heartbeat last, String firstManagerId, IntPredicate firstManager) {
-        NodePresenceTracker second = new NodePresenceTracker(clock);
+        NodePresenceTracker second = new NodePresenceTracker(clock, Timing.DEFAULT);
         // A newly started manager would keep requesting the full table.
-        now = now.plus(Timing.OFFLINE_AFTER);
+        now = now.plus(Timing.DEFAULT.offlineAfter());
         presence.recordHeartbeat(NODE, last);
         for (int seconds = 0; seconds < 60; seconds++) {
             boolean delivered = firstManager.test(seconds);
@@ -187,7 +191,7 @@ class NodePresenceTrackerTest {
     void restartedManagerDoesNotConfirmEarlierSilence() {
         presence.recordHeartbeat(NODE, idleHeartbeat());
         now = now.plusSeconds(10);
-        NodePresenceTracker restarted = new NodePresenceTracker(clock);
+        NodePresenceTracker restarted = new NodePresenceTracker(clock, Timing.DEFAULT);
         presence.gossip(ReplicatedLogStub.create(datagram -> restarted.onGossip("m2", datagram)));
         now = now.plusSeconds(2);
         presence.gossip(ReplicatedLogStub.create(datagram -> restarted.onGossip("m2", datagram)));
@@ -201,9 +205,9 @@ class NodePresenceTrackerTest {
     @Test
     void managerThatWasLostEarlierDoesNotExtendDeadlines() {
         presence.onGossip("m1", "{\"heartbeats\":[]}".getBytes(StandardCharsets.UTF_8));
-        now = now.plus(Timing.OFFLINE_AFTER);
+        now = now.plus(Timing.DEFAULT.offlineAfter());
         presence.recordHeartbeat(NODE, idleHeartbeat());
-        now = now.plus(Timing.OFFLINE_AFTER);
+        now = now.plus(Timing.DEFAULT.offlineAfter());
         assertEquals(Status.OFFLINE, presence.status(NODE));
         presence.onGossip("m1", "{\"heartbeats\":[]}".getBytes(StandardCharsets.UTF_8));
         assertEquals(Status.OFFLINE, presence.status(NODE), "the manager's return must not revive the node");
@@ -211,8 +215,8 @@ class NodePresenceTrackerTest {
 
     @Test
     void reportOfAnEarlierSilenceConfirmsNothing() {
-        NodePresenceTracker other = new NodePresenceTracker(clock);
-        now = now.plus(Timing.OFFLINE_AFTER);
+        NodePresenceTracker other = new NodePresenceTracker(clock, Timing.DEFAULT);
+        now = now.plus(Timing.DEFAULT.offlineAfter());
         presence.recordHeartbeat(NODE, idleHeartbeat());
         Runnable gossip = () -> presence.gossip(ReplicatedLogStub.create(datagram -> other.onGossip("m1", datagram)));
         gossip.run();
@@ -232,7 +236,7 @@ class NodePresenceTrackerTest {
         Instant last = now;
         presence.gossip(ReplicatedLogStub.create(datagram -> {}));
         now = now.plusSeconds(60);
-        NodePresenceTracker restarted = new NodePresenceTracker(clock);
+        NodePresenceTracker restarted = new NodePresenceTracker(clock, Timing.DEFAULT);
         assertEquals(Status.SUSPECT, restarted.status(NODE));
 
         restarted.gossip(ReplicatedLogStub.create(datagram -> presence.onGossip("m2", datagram)));
@@ -246,15 +250,15 @@ class NodePresenceTrackerTest {
 
     @Test
     void onlinePeriodContinuesAcrossManagers() {
-        NodePresenceTracker other = new NodePresenceTracker(clock);
+        NodePresenceTracker other = new NodePresenceTracker(clock, Timing.DEFAULT);
         Instant start = now;
         presence.recordHeartbeat(NODE, heartbeat(1));
         presence.gossip(ReplicatedLogStub.create(datagram -> other.onGossip("m1", datagram)));
-        now = now.plus(Timing.OFFLINE_AFTER);
+        now = now.plus(Timing.DEFAULT.offlineAfter());
         other.recordHeartbeat(NODE, heartbeat(1));
         assertEquals(start, other.last(NODE).orElseThrow().since());
         assertEquals(null, other.last(NODE).orElseThrow().receivedBy());
-        now = now.plus(Timing.OFFLINE_AFTER).plusMillis(1);
+        now = now.plus(Timing.DEFAULT.offlineAfter()).plusMillis(1);
         other.recordHeartbeat(NODE, heartbeat(1));
         assertEquals(now, other.last(NODE).orElseThrow().since(), "an offline gap must start a new online period");
     }
@@ -263,9 +267,24 @@ class NodePresenceTrackerTest {
     void newNodeIsNotImmediatelyOffline() {
         now = now.plusSeconds(3600);
         assertEquals(Status.SUSPECT, presence.status(NODE));
-        now = now.plus(Timing.OFFLINE_AFTER);
+        now = now.plus(Timing.DEFAULT.offlineAfter());
         assertEquals(Status.OFFLINE, presence.status(NODE));
         presence.retain(node -> false);
         assertEquals(Status.SUSPECT, presence.status(NODE), "a new node with the same ID must start as suspect");
+    }
+
+    @Test
+    void nodeThatTakesPartInFailoverHasShorterDeadline() {
+        NodeId router = NodeId.of(7);
+        presence.recordHeartbeat(
+                router,
+                Heartbeat.builder(1, Revision.ZERO, Revision.ZERO, "1", "test")
+                        .forwarding(new Heartbeat.ForwardingReport(List.of(), List.of()))
+                        .build());
+
+        now = now.plusMillis(5_999);
+        assertEquals(NodePresenceTracker.Status.ONLINE, presence.status(router));
+        now = now.plusMillis(1);
+        assertEquals(NodePresenceTracker.Status.OFFLINE, presence.status(router));
     }
 }

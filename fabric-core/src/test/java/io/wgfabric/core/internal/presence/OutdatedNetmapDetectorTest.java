@@ -32,7 +32,7 @@ class OutdatedNetmapDetectorTest {
     private static final Instant START = Instant.parse("2026-03-01T12:00:00Z");
 
     private final NetmapSigner signer = signer();
-    private final OutdatedNetmapDetector detector = new OutdatedNetmapDetector();
+    private final OutdatedNetmapDetector detector = new OutdatedNetmapDetector(Timing.DEFAULT);
     private PublishedNetmap published = PublishedNetmap.of(netmap(1), signer);
     private Instant now = START;
     private long stateRevision = 1;
@@ -60,17 +60,19 @@ class OutdatedNetmapDetectorTest {
 
     private void sendHeartbeats(long applied, @Nullable Bytes digest, boolean direct, Duration period) {
         Revision revision = new Revision(applied);
-        Heartbeat heartbeat = new Heartbeat(1, revision, revision, "1", "test", 0, null, null, digest, 0L, null, null);
+        Heartbeat heartbeat = Heartbeat.builder(1, revision, revision, "1", "test")
+                .digest(digest)
+                .build();
         Instant end = now.plus(period);
         while (now.isBefore(end)) {
             detector.onHeartbeat(
                     NODE, heartbeat, direct, published, new StateVersion(1, new Revision(stateRevision)), now);
-            now = now.plus(Timing.HEARTBEAT_INTERVAL);
+            now = now.plus(Timing.DEFAULT.heartbeatInterval());
         }
     }
 
     private void sendHeartbeats(long applied, @Nullable Bytes digest) {
-        sendHeartbeats(applied, digest, true, OutdatedNetmapDetector.GRACE_PERIOD.multipliedBy(3));
+        sendHeartbeats(applied, digest, true, Timing.DEFAULT.driftAfter().multipliedBy(3));
     }
 
     @Test
@@ -91,7 +93,7 @@ class OutdatedNetmapDetectorTest {
 
     @Test
     void reportsDifferentNetmapAfterGracePeriod() {
-        sendHeartbeats(1, digest(9), true, OutdatedNetmapDetector.GRACE_PERIOD);
+        sendHeartbeats(1, digest(9), true, Timing.DEFAULT.driftAfter());
         assertNull(detector.describe(NODE));
         sendHeartbeats(1, digest(9));
         assertTrue(String.valueOf(detector.describe(NODE)).contains("its netmap at revision 1 of epoch 1 differs"));
@@ -116,7 +118,7 @@ class OutdatedNetmapDetectorTest {
     void reportsStaleNetmapAfterGracePeriod() {
         sendHeartbeats(1, digest(1));
         change(2);
-        sendHeartbeats(1, digest(1), true, OutdatedNetmapDetector.GRACE_PERIOD);
+        sendHeartbeats(1, digest(1), true, Timing.DEFAULT.driftAfter());
         assertNull(detector.describe(NODE));
         sendHeartbeats(1, digest(1));
         assertTrue(
@@ -127,7 +129,7 @@ class OutdatedNetmapDetectorTest {
     void slightLagDuringFrequentChangesIsNotDrift() {
         for (int revision = 2; revision < 60; revision++) {
             change(revision);
-            sendHeartbeats(revision - 1, digest(revision - 1), true, Timing.HEARTBEAT_INTERVAL);
+            sendHeartbeats(revision - 1, digest(revision - 1), true, Timing.DEFAULT.heartbeatInterval());
         }
         assertNull(detector.describe(NODE));
         assertEquals(0, detector.count());
@@ -144,8 +146,8 @@ class OutdatedNetmapDetectorTest {
     @Test
     void gossipCannotHideDirectlyReportedDrift() {
         for (int i = 0; i < 20; i++) {
-            sendHeartbeats(1, digest(9), true, Timing.HEARTBEAT_INTERVAL);
-            sendHeartbeats(1, digest(1), false, Timing.HEARTBEAT_INTERVAL);
+            sendHeartbeats(1, digest(9), true, Timing.DEFAULT.heartbeatInterval());
+            sendHeartbeats(1, digest(1), false, Timing.DEFAULT.heartbeatInterval());
         }
         assertEquals(1, detector.count());
         assertTrue(String.valueOf(detector.describe(NODE)).contains("differs from this manager's"));
@@ -157,8 +159,10 @@ class OutdatedNetmapDetectorTest {
     void countsNetmapsRejectedByNodes() {
         Revision revision = new Revision(1);
         for (long total : new long[] {0, 2, 2, 5, 1}) {
-            Heartbeat heartbeat =
-                    new Heartbeat(1, revision, revision, "1", "test", 0, null, null, digest(1), total, null, null);
+            Heartbeat heartbeat = Heartbeat.builder(1, revision, revision, "1", "test")
+                    .digest(digest(1))
+                    .rejectedNetmaps(total)
+                    .build();
             detector.onHeartbeat(NODE, heartbeat, true, published, published.stateVersion(), now);
             detector.onHeartbeat(NODE, heartbeat, false, published, published.stateVersion(), now);
         }

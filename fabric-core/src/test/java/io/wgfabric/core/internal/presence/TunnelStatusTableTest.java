@@ -10,6 +10,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.internal.TunnelStatus;
 import io.wgfabric.core.internal.log.ReplicatedLog;
+import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -23,11 +24,12 @@ class TunnelStatusTableTest {
     private static final NodeId HUB = NodeId.of(9);
 
     private Instant now = Instant.parse("2026-01-01T00:00:00Z");
-    private final TunnelStatusTable table = new TunnelStatusTable(now);
+    private final TunnelStatusTable table = new TunnelStatusTable(now, Timing.DEFAULT);
 
     private static Heartbeat heartbeat(TunnelStatus... pairs) {
-        return new Heartbeat(
-                1, new Revision(1), new Revision(1), "1", "test", 0, null, null, null, null, null, List.of(pairs));
+        return Heartbeat.builder(1, new Revision(1), new Revision(1), "1", "test")
+                .tunnels(List.of(pairs))
+                .build();
     }
 
     private void report(NodeId node, TunnelStatus... reports) {
@@ -105,8 +107,8 @@ class TunnelStatusTableTest {
 
     @Test
     void gossipsPairReportsToOtherManagers() {
-        NodePresenceTracker sender = new NodePresenceTracker(() -> now);
-        NodePresenceTracker receiver = new NodePresenceTracker(() -> now.plusSeconds(3_600));
+        NodePresenceTracker sender = new NodePresenceTracker(() -> now, Timing.DEFAULT);
+        NodePresenceTracker receiver = new NodePresenceTracker(() -> now.plusSeconds(3_600), Timing.DEFAULT);
         List<byte[]> sent = new ArrayList<>();
         ReplicatedLog log = ReplicatedLogStub.create(sent::add);
         sender.recordHeartbeat(TWO, heartbeat());
@@ -130,7 +132,7 @@ class TunnelStatusTableTest {
 
     @Test
     void gossipForThousandNodesFitsDatagramLimit() {
-        NodePresenceTracker sender = new NodePresenceTracker(() -> now);
+        NodePresenceTracker sender = new NodePresenceTracker(() -> now, Timing.DEFAULT);
         TunnelStatus[] maxReports = LongStream.range(0, Heartbeat.MAX_TUNNELS)
                 .mapToObj(number -> viaHub(NodeId.of(number), NodeId.of(1_000)))
                 .toArray(TunnelStatus[]::new);
@@ -150,7 +152,7 @@ class TunnelStatusTableTest {
 
     @Test
     void dropsMalformedPairDatagram() {
-        NodePresenceTracker presence = new NodePresenceTracker(() -> now);
+        NodePresenceTracker presence = new NodePresenceTracker(() -> now, Timing.DEFAULT);
         for (String text : List.of("{", "{}", "{\"tunnels\":null}", "{\"tunnels\":[{\"node\":\"n-0000000000001\"}]}")) {
             presence.onGossip("m1", text.getBytes(java.nio.charset.StandardCharsets.UTF_8));
         }
@@ -159,8 +161,8 @@ class TunnelStatusTableTest {
 
     @Test
     void otherManagersLearnThatPairWentIdleWithoutExtraDatagram() {
-        NodePresenceTracker sender = new NodePresenceTracker(() -> now);
-        NodePresenceTracker receiver = new NodePresenceTracker(() -> now);
+        NodePresenceTracker sender = new NodePresenceTracker(() -> now, Timing.DEFAULT);
+        NodePresenceTracker receiver = new NodePresenceTracker(() -> now, Timing.DEFAULT);
         TunnelStatus relayed = TunnelStatus.relayed(TWO, TWO, TunnelStatus.Transport.TLS);
         sender.recordHeartbeat(TWO, heartbeat());
         sender.recordHeartbeat(ONE, heartbeat(relayed));

@@ -115,6 +115,7 @@ public record NodeInfo(
      * @param drift how its netmap persistently differs from the cluster state, if it does
      * @param rejectedNetmaps the number of netmaps rejected since the agent started
      * @param version the agent's software version
+     * @param maxFeatureLevel the highest feature level that the agent supports
      * @param backend the WireGuard implementation, or {@code none} without a tunnel
      * @param filterError why the node has no packet filter; absent if it has one
      * @param peers the number of peers with a handshake in the last three minutes
@@ -124,8 +125,9 @@ public record NodeInfo(
     public record HeartbeatInfo(
             Revision applied,
             @Nullable String drift,
-            @Nullable Long rejectedNetmaps,
+            long rejectedNetmaps,
             String version,
+            int maxFeatureLevel,
             String backend,
             @Nullable String filterError,
             int peers,

@@ -92,13 +92,13 @@ public final class NodeHealthCollector implements MultiCollector {
 
     /** A manager that has just started must not report a dead node as up, which would resolve its alert. */
     private boolean isPresenceKnown(NodeId id) {
-        return presence.last(id).isPresent() || presence.isOffline(id);
+        return presence.last(id).isPresent() || presence.isSilent(id);
     }
 
     private NodeHealth health(FabricStateView view, Node node) {
         return new NodeHealth(
                 node,
-                presence.status(node.id()) != NodePresenceTracker.Status.OFFLINE,
+                !presence.isOffline(node.id()),
                 Stream.of(NodeCondition.values())
                         .filter(condition -> holds(condition, view, node))
                         .toList());
@@ -107,7 +107,7 @@ public final class NodeHealthCollector implements MultiCollector {
     private boolean holds(NodeCondition condition, FabricStateView view, Node node) {
         NodeId id = node.id();
         Optional<Heartbeat> report =
-                presence.last(id).filter(last -> !presence.isOffline(id)).map(last -> last.heartbeat());
+                presence.last(id).filter(last -> !presence.isSilent(id)).map(last -> last.heartbeat());
         return switch (condition) {
             case TUNNEL_DOWN -> report.flatMap(Heartbeat::tunnelDownReason).isPresent();
             case UNFILTERED ->

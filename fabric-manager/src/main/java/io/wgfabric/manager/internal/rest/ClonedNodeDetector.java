@@ -21,8 +21,7 @@ public final class ClonedNodeDetector {
     private static final Logger LOGGER = System.getLogger(ClonedNodeDetector.class.getName());
 
     /** Long enough to span two of the copies that an idle agent sends to its second manager. */
-    private static final long WINDOW_NANOS =
-            Timing.IDLE_HEARTBEAT_INTERVAL.plusSeconds(20).toNanos();
+    private final long windowNanos;
 
     private final Map<NodeId, RecentAgentProcesses> histories = new ConcurrentHashMap<>();
     private final LongSupplier ticker;
@@ -41,11 +40,14 @@ public final class ClonedNodeDetector {
 
     private final AtomicLong lastCleanup = new AtomicLong();
 
-    public ClonedNodeDetector() {
-        this(System::nanoTime);
+    public ClonedNodeDetector(Timing timing) {
+        this(System::nanoTime, timing);
     }
 
-    ClonedNodeDetector(LongSupplier ticker) {
+    ClonedNodeDetector(LongSupplier ticker, Timing timing) {
+        windowNanos = timing.idleHeartbeatInterval()
+                .plus(timing.heartbeatInterval().multipliedBy(4))
+                .toNanos();
         this.ticker = ticker;
         lastCleanup.set(ticker.getAsLong());
     }
@@ -67,19 +69,19 @@ public final class ClonedNodeDetector {
 
     private void evictExpired(long now) {
         long last = lastCleanup.get();
-        if (now - last > WINDOW_NANOS && lastCleanup.compareAndSet(last, now)) {
-            histories.values().removeIf(history -> now - history.latest().seenAt() > WINDOW_NANOS);
+        if (now - last > windowNanos && lastCleanup.compareAndSet(last, now)) {
+            histories.values().removeIf(history -> now - history.latest().seenAt() > windowNanos);
         }
     }
 
-    private static RecentAgentProcesses next(RecentAgentProcesses history, AgentHeartbeat sighting) {
+    private RecentAgentProcesses next(RecentAgentProcesses history, AgentHeartbeat sighting) {
         if (history.latest().instanceId().equals(sighting.instanceId())) {
             return new RecentAgentProcesses(sighting, history.previous(), history.conflictAt());
         }
         AgentHeartbeat previous = history.previous();
         boolean alternating = previous != null
                 && previous.instanceId().equals(sighting.instanceId())
-                && sighting.seenAt() - previous.seenAt() < WINDOW_NANOS;
+                && sighting.seenAt() - previous.seenAt() < windowNanos;
         return new RecentAgentProcesses(
                 sighting, history.latest(), alternating ? Long.valueOf(sighting.seenAt()) : history.conflictAt());
     }
@@ -89,7 +91,7 @@ public final class ClonedNodeDetector {
         RecentAgentProcesses history = histories.get(node);
         AgentHeartbeat other = history == null ? null : history.previous();
         Long conflictAt = history == null ? null : history.conflictAt();
-        if (history == null || other == null || conflictAt == null || ticker.getAsLong() - conflictAt > WINDOW_NANOS) {
+        if (history == null || other == null || conflictAt == null || ticker.getAsLong() - conflictAt > windowNanos) {
             return Optional.empty();
         }
         String first = history.latest().address();

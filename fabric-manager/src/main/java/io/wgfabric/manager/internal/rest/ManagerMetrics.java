@@ -16,7 +16,6 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.core.internal.command.Fabric;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
-import io.wgfabric.core.internal.presence.OutdatedNetmapDetector;
 import io.wgfabric.manager.internal.metrics.ManagerActivity;
 import io.wgfabric.manager.internal.metrics.MetricsHistory;
 import io.wgfabric.manager.internal.metrics.NodeHealthCollector;
@@ -108,7 +107,8 @@ final class ManagerMetrics implements AutoCloseable {
                 c -> c.rejections().pendingCount());
         counter(
                 "fabric.netmap.drifts",
-                "Number of times a node fell more than " + OutdatedNetmapDetector.GRACE_PERIOD.toSeconds()
+                "Number of times a node fell more than "
+                        + context.presence().timing().driftAfter().toSeconds()
                         + " seconds behind the cluster's network configuration",
                 c -> c.drift().count());
         counter(
@@ -142,7 +142,7 @@ final class ManagerMetrics implements AutoCloseable {
                 "Number of nodes that send heartbeats but cannot pass traffic",
                 c -> c.fabric().view().nodes().stream()
                         .filter(node -> c.presence().tunnelDownReason(node.id()).isPresent()
-                                && !c.presence().isOffline(node.id()))
+                                && !c.presence().isSilent(node.id()))
                         .count());
         raftGauge(
                 "fabric.raft.generation",

@@ -53,6 +53,7 @@ final class NetmapStreamResource {
                         position,
                         expires,
                         caGeneration,
+                        broadcaster.timing(),
                         output,
                         broadcaster.writers(),
                         metrics::recordFanOut,

@@ -16,9 +16,11 @@ import io.wgfabric.manager.internal.rest.watch.IdleNodeUpdateScheduler;
 import io.wgfabric.manager.internal.rest.watch.NetmapStream;
 import io.wgfabric.manager.internal.rest.watch.NetmapStreamKeepalive;
 import io.wgfabric.manager.internal.rest.watch.NetmapUpdate;
+import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.netmap.HubAndSpokeNetmapFactory;
 import io.wgfabric.protocol.internal.netmap.PublishedNetmap;
+import io.wgfabric.protocol.internal.wire.KeepaliveMode;
 import io.wgfabric.protocol.internal.wire.ProbeMessages.ProbeInstruction;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -141,6 +143,10 @@ public final class NetmapUpdateSender implements AutoCloseable {
         return cas.newest() == 1 ? 1 : context.keyring().trustBundle().generationOf(certificate);
     }
 
+    Timing timing() {
+        return context.presence().timing();
+    }
+
     ExecutorService writers() {
         return writers;
     }
@@ -153,7 +159,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
      * Asks to {@linkplain NetmapStreamKeepalive probe} a node's streams. Returns whether the probes can replace further
      * heartbeats.
      */
-    boolean requestProbes(NodeId node, NetmapStreamKeepalive.Mode mode) {
+    boolean requestProbes(NodeId node, KeepaliveMode mode) {
         boolean alive = false;
         for (NetmapStream stream : limiter.ownedBy(node.text())) {
             alive |= stream.prober().renewLease(mode, System.nanoTime());
@@ -198,7 +204,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
         if (current != null) {
             send(view, stream, current);
         }
-        stream.start(view.revision());
+        stream.start();
         if (idleBatching) {
             schedulePublish();
         }
@@ -420,8 +426,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
                 } else if (stream.isStalled(stallNanos)) {
                     stream.drop("watch client has read nothing for " + stallNanos / 1_000_000_000 + " s");
                 } else {
-                    stream.keepAlive(
-                            view.revision(), nanos, age -> context.presence().confirmAlive(stream.node(), age));
+                    stream.keepAlive(nanos, age -> context.presence().confirmAlive(stream.node(), age));
                 }
             }
         } catch (RuntimeException e) {

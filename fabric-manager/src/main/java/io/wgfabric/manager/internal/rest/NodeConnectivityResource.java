@@ -4,7 +4,6 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.TunnelStatus;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
-import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.manager.client.model.ProbeResponse;
 import io.wgfabric.manager.client.model.TunnelInfo;
 import io.wgfabric.manager.internal.rest.messages.ApiResponses.NodeTunnelReports;
@@ -66,7 +65,7 @@ final class NodeConnectivityResource {
         if (!node.isActive()
                 || !peer.isActive()
                 || peer.addresses().isEmpty()
-                || isOffline(node.id())
+                || context.presence().isOffline(node.id())
                 || context.presence().last(node.id()).isEmpty()
                 || !context.presence().hasTunnel(node.id())) {
             exchange.sendJson(200, ProbeResponse.NOT_RUN);
@@ -96,13 +95,10 @@ final class NodeConnectivityResource {
         exchange.status(204);
     }
 
-    private boolean isOffline(NodeId node) {
-        return context.presence().status(node) == NodePresenceTracker.Status.OFFLINE;
-    }
-
     /** An offline node's own reports are outdated, and a path through a hub does not show that its far end is alive. */
     private TunnelStatus withPresence(Node reporter, TunnelStatus report) {
-        boolean unreachable = isOffline(reporter.id()) || (report.via() != null && isOffline(report.peer()));
+        boolean unreachable = context.presence().isOffline(reporter.id())
+                || (report.via() != null && context.presence().isOffline(report.peer()));
         return unreachable ? TunnelStatus.unreachable(report.peer()) : report;
     }
 

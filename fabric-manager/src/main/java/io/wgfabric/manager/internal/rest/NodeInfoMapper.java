@@ -1,8 +1,5 @@
 package io.wgfabric.manager.internal.rest;
 
-import static io.wgfabric.protocol.internal.Timing.OFFLINE_AFTER;
-import static io.wgfabric.protocol.internal.Timing.SUSPECT_AFTER;
-
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.internal.state.KeyRotation;
 import io.wgfabric.api.internal.state.Node;
@@ -60,8 +57,7 @@ final class NodeInfoMapper {
                 .flatMap(context.fabric().view()::node)
                 .map(Node::name)
                 .orElse(null);
-        boolean live =
-                session.filter(last -> last.isLive(context.presence().now())).isPresent();
+        boolean live = context.presence().status(node) == NodePresenceTracker.Status.ONLINE;
         NodeStatus status = new NodeStatus(
                 (live ? Status.ONLINE : Status.OFFLINE).text(),
                 handshake == null ? node.status().since() : handshake,
@@ -108,12 +104,18 @@ final class NodeInfoMapper {
                 lastHeartbeat.isEmpty()
                         ? new NodeStatus(status, silentSince, "no heartbeat yet", null)
                         : new NodeStatus(
-                                status, silentSince.plus(SUSPECT_AFTER), silenceMessage(presence, node), receivedBy);
+                                status,
+                                silentSince.plus(presence.timing().suspectAfter()),
+                                silenceMessage(presence, node),
+                                receivedBy);
             case OFFLINE ->
                 presence.tunnelDownReason(node.id())
                         .map(reason -> new NodeStatus(status, silentSince, reason, receivedBy))
                         .orElseGet(() -> new NodeStatus(
-                                status, silentSince.plus(OFFLINE_AFTER), silenceMessage(presence, node), receivedBy));
+                                status,
+                                silentSince.plus(presence.deadline(node.id())),
+                                silenceMessage(presence, node),
+                                receivedBy));
         };
     }
 
@@ -127,7 +129,7 @@ final class NodeInfoMapper {
 
     static String status(Node node, NodePresenceTracker presence) {
         return switch (node.state()) {
-            case ACTIVE -> presence.status(node.id()).name().toLowerCase(Locale.ROOT);
+            case ACTIVE -> presence.status(node).name().toLowerCase(Locale.ROOT);
             case PENDING -> Status.PENDING.text();
             case QUARANTINED -> Status.QUARANTINED.text();
         };
@@ -180,6 +182,7 @@ final class NodeInfoMapper {
                 drift,
                 heartbeat.rejectedNetmaps(),
                 heartbeat.version(),
+                heartbeat.maxFeatureLevel(),
                 heartbeat.backend(),
                 heartbeat.filterError(),
                 heartbeat.peers(),

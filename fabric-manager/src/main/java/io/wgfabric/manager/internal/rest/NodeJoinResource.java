@@ -2,12 +2,14 @@ package io.wgfabric.manager.internal.rest;
 
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.invalid;
 
+import io.wgfabric.api.ApiProblemType;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.manager.internal.rest.auth.AuthFilter;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
+import io.wgfabric.protocol.internal.FeatureLevels;
 import io.wgfabric.protocol.internal.wire.JoinRequest;
 import io.wgfabric.protocol.internal.wire.JoinResponse;
 import java.util.concurrent.CompletionStage;
@@ -65,6 +67,9 @@ final class NodeJoinResource {
             throw invalid("join request is missing a required field; it needs 'requestId', 'token', 'role', 'keys',"
                     + " 'endpoints' and 'certificateRequest'");
         }
+        FeatureLevels.findAgentIncompatibility(request.maxFeatureLevel()).ifPresent(reason -> {
+            throw new ProblemDetailsException(400, ApiProblemType.AGENT_TOO_OLD, reason);
+        });
         return request;
     }
 }

@@ -31,12 +31,12 @@ import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
-import io.wgfabric.manager.internal.rest.watch.NetmapStreamKeepalive;
-import io.wgfabric.protocol.internal.Timing;
+import io.wgfabric.protocol.internal.FeatureLevels;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
 import io.wgfabric.protocol.internal.ratelimit.RateLimiter;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import io.wgfabric.protocol.internal.wire.HeartbeatResponse;
+import io.wgfabric.protocol.internal.wire.KeepaliveMode;
 import io.wgfabric.protocol.internal.wire.PresharedKeyRequest;
 import io.wgfabric.protocol.internal.wire.PublishKeyRequest;
 import io.wgfabric.protocol.internal.wire.SetIpv6Request;
@@ -128,13 +128,13 @@ final class NodeResource {
     void heartbeat(RestExchange exchange) {
 
         HeartbeatResponse.MonitoringAssignment duty = null;
-        boolean idleRequested = exchange.booleanParam("idle");
-        boolean idleGranted = false;
+        boolean probed = false;
 
         if (exchange.caller() instanceof ApiCallerIdentity.Member member) {
             NodeId node = member.node().id();
 
             Heartbeat heartbeat = exchange.parseBody(Heartbeat.class);
+            requireSupportedAgent(member, heartbeat);
             duty = new RouteFailoverPlanner(context.fabric().view(), context.presence())
                     .monitoringFor(member.node(), !support.isLeaderless());
             Heartbeat.ForwardingReport carrying = heartbeat.forwarding();
@@ -143,24 +143,42 @@ final class NodeResource {
                             && (member.node().isGateway() || carrying.devices().isEmpty()));
             String source = member.actor().remoteAddress();
             context.presence()
-                    .recordHeartbeat(node, source, reportTrusted ? heartbeat : heartbeat.withoutForwardingReport());
+                    .recordHeartbeat(
+                            node,
+                            source,
+                            reportTrusted
+                                    ? heartbeat
+                                    : heartbeat.toBuilder().forwarding(null).build());
             context.cloneDetector().onHeartbeat(node, exchange.header(Heartbeat.INSTANCE_HEADER), source);
 
             if (member.node().isActive()) {
                 context.checkDrift(node, heartbeat, true);
             }
             // Subnet routers and gateways receive monitoring assignments only in heartbeat responses.
-            idleGranted = idleRequested
+            probed = member.node().isActive()
                     && !RouteFailoverPlanner.mayNeedMonitoring(member.node())
                     && broadcaster.requestProbes(
-                            node,
-                            heartbeat.hasOnlyIdleTunnels()
-                                    ? NetmapStreamKeepalive.Mode.IDLE
-                                    : NetmapStreamKeepalive.Mode.ACTIVE);
+                            node, heartbeat.hasOnlyIdleTunnels() ? KeepaliveMode.IDLE : KeepaliveMode.ACTIVE);
             // A TLS handshake for each heartbeat of an idle node would cost more than all the rest.
-            exchange.request().connection().keepOpenFor(Timing.IDLE_HEARTBEAT_INTERVAL);
+            exchange.request()
+                    .connection()
+                    .keepOpenFor(context.presence().timing().idleHeartbeatInterval());
         }
-        exchange.sendJson(200, new HeartbeatResponse(duty, idleRequested ? idleGranted : null));
+        exchange.sendJson(200, new HeartbeatResponse(duty, probed));
+    }
+
+    /**
+     * Rejects the heartbeat of an agent that is too old, but records the reason for the operator. The agent keeps its watch
+     * stream, so that revocations still reach it.
+     */
+    private void requireSupportedAgent(ApiCallerIdentity.Member member, Heartbeat heartbeat) {
+        FeatureLevels.findAgentIncompatibility(heartbeat.maxFeatureLevel()).ifPresent(reason -> {
+            Heartbeat failed =
+                    heartbeat.toBuilder().forwarding(null).failure(reason).build();
+            context.presence()
+                    .recordHeartbeat(member.node().id(), member.actor().remoteAddress(), failed);
+            throw new ProblemDetailsException(400, ApiProblemType.AGENT_TOO_OLD, reason);
+        });
     }
 
     void publishKey(RestExchange exchange) {

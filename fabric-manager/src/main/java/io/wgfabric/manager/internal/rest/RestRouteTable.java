@@ -186,8 +186,7 @@ final class RestRouteTable {
                 route(POST, "/v1/heartbeat", nodes::heartbeat, NODE, PENDING)
                         .named(ApiTag.AGENT, "sendHeartbeat")
                         .describedAs(
-                                "Records a heartbeat. Returns what the node must monitor, and whether it may go idle.")
-                        .query("idle", boolean.class, "Set to true to request a longer interval between heartbeats.")
+                                "Records a heartbeat. Returns what the node must monitor, and whether it may skip heartbeats.")
                         .accepts(Heartbeat.class)
                         .returns(HeartbeatResponse.class)
                         .withoutIdempotencyKey(),

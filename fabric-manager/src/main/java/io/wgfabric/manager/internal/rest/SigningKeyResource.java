@@ -78,12 +78,11 @@ final class SigningKeyResource {
      * Counts the nodes that may still use a certificate from an old CA. Their heartbeats have not reported a
      * certificate from the active CA.
      */
-    private int countOutdatedNodes(Integer activeGeneration, FabricStateView view) {
+    private int countOutdatedNodes(int activeGeneration, FabricStateView view) {
         return (int) view.nodes().stream()
                 .filter(node -> !node.isDevice())
                 .map(node -> context.presence().last(node.id()))
-                .filter(last -> last.isEmpty()
-                        || !activeGeneration.equals(last.get().heartbeat().caGeneration()))
+                .filter(last -> last.isEmpty() || last.get().heartbeat().caGeneration() != activeGeneration)
                 .count();
     }
 }

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs a manager's periodic background tasks. */
 final class ManagerBackgroundTasks implements AutoCloseable {
-    private static final Duration IDLE_TICK_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration IDLE_TICK_INTERVAL = Timing.GOSSIP_INTERVAL;
 
     private static final Duration ACTIVE_PERIOD = Duration.ofSeconds(5);
 
@@ -144,7 +144,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
                 this::saveActiveCa);
         schedule(RESOLVE_INTERVAL, this::resolveAdvertisedHost);
         if (!settings.tunnel()) {
-            schedule(Timing.HEARTBEAT_INTERVAL, this::recordOwnHeartbeat);
+            schedule(presence.timing().heartbeatInterval(), this::recordOwnHeartbeat);
         }
     }
 
@@ -195,8 +195,10 @@ final class ManagerBackgroundTasks implements AutoCloseable {
         StateVersion latest = context.fabric().view().stateVersion();
         Revision revision = latest.revision();
         int ca = certificateRenewer.caGeneration();
-        Heartbeat heartbeat = new Heartbeat(
-                latest.epoch(), revision, revision, BuildVersion.text(), Heartbeat.NO_TUNNEL, 0, null, ca);
+        Heartbeat heartbeat = Heartbeat.builder(
+                        latest.epoch(), revision, revision, BuildVersion.text(), Heartbeat.NO_TUNNEL)
+                .caGeneration(ca)
+                .build();
         context.presence().recordHeartbeat(context.self(), heartbeat);
     }
 

@@ -185,11 +185,19 @@ public final class ManagerServer implements AutoCloseable {
                 ClusterKeyring.tracking(fabric::view, sealingKeyUpdater::sealerFor, environment.certificateLifetime());
         NetmapPublisher netmaps = NetmapPublisher.of(fabric, keyring);
         RejectedRequestAuditor refusals = new RejectedRequestAuditor();
-        NodePresenceTracker presence = new NodePresenceTracker(new MonotonicClock(environment.clock()));
+        NodePresenceTracker presence =
+                new NodePresenceTracker(new MonotonicClock(environment.clock()), environment.timing());
         fabric.onDatagram(presence::onGossip);
         Function<FabricStateView, Bytes> sealingKey = sealingKeyUpdater::keyFor;
         NodeJoinService admission = new NodeJoinService(
-                fabric, keyring, netmaps, refusals, sealingKey, fabric.clock(), presence::isOffline);
+                fabric,
+                keyring,
+                netmaps,
+                refusals,
+                sealingKey,
+                fabric.clock(),
+                presence::isSilent,
+                environment.timing());
         RestApiDependencies context = new RestApiDependencies(
                 fabric,
                 keyring,
@@ -203,8 +211,8 @@ public final class ManagerServer implements AutoCloseable {
                 netmaps,
                 refusals,
                 presence,
-                new ClonedNodeDetector(),
-                new OutdatedNetmapDetector(),
+                new ClonedNodeDetector(environment.timing()),
+                new OutdatedNetmapDetector(environment.timing()),
                 node.identity().node(),
                 fabric.clock());
         ManagerServer server = new ManagerServer(context, settings, node, environment.agentLauncher());

@@ -22,24 +22,9 @@ class AccessPolicyResourceTest extends ManagerTestBase {
         TestManager.JoinedNode node = manager.join("web-1");
         manager.join("web-2");
         String error = "nft is not installed";
-        Heartbeat heartbeat = new Heartbeat(
-                1,
-                Revision.ZERO,
-                Revision.ZERO,
-                "1",
-                "test",
-                0,
-                null,
-                null,
-                null,
-                null,
-                null,
-                null,
-                error,
-                null,
-                null,
-                null,
-                null);
+        Heartbeat heartbeat = Heartbeat.builder(1, Revision.ZERO, Revision.ZERO, "1", "test")
+                .filterError(error)
+                .build();
         manager.context.presence().recordHeartbeat(node.id(), "192.0.2.1", heartbeat);
         TestRestClient admin = manager.operatorClient();
         assertEquals("[]", unfiltered(admin), "no node should be reported while no policy is set");

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.protocol.internal.Timing;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
@@ -14,7 +15,7 @@ class ClonedNodeDetectorTest {
     private static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(5);
 
     private final AtomicLong nanos = new AtomicLong(1);
-    private final ClonedNodeDetector detector = new ClonedNodeDetector(nanos::get);
+    private final ClonedNodeDetector detector = new ClonedNodeDetector(nanos::get, Timing.DEFAULT);
 
     private void heartbeat(String instanceId, String address) {
         nanos.addAndGet(HEARTBEAT_INTERVAL.toNanos());

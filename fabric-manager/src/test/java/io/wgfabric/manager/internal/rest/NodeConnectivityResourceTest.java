@@ -32,8 +32,9 @@ class NodeConnectivityResourceTest extends ManagerTestBase {
     }
 
     private void sendHeartbeat(TestManager.JoinedNode node, List<TunnelStatus> pairs) throws Exception {
-        Heartbeat heartbeat =
-                new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0, null, null, null, null, null, pairs);
+        Heartbeat heartbeat = Heartbeat.builder(1, Revision.ZERO, Revision.ZERO, "1", "test")
+                .tunnels(pairs)
+                .build();
         assertStatus(200, manager.clientFor(node).send("POST", "/v1/heartbeat", heartbeat));
     }
 
@@ -110,7 +111,8 @@ class NodeConnectivityResourceTest extends ManagerTestBase {
                     .send(
                             "POST",
                             "/v1/heartbeat",
-                            "{\"epoch\":1,\"applied\":0,\"converged\":0,\"version\":\"1\",\"backend\":\"test\",\"peers\":0,\"tunnels\":"
+                            "{\"epoch\":1,\"applied\":0,\"converged\":0,\"version\":\"1\",\"backend\":\"test\","
+                                    + "\"maxFeatureLevel\":1,\"caGeneration\":1,\"rejectedNetmaps\":0,\"peers\":0,\"tunnels\":"
                                     + pairs + "}");
             assertEquals("invalid", rejected.slug(), pairs);
         }
@@ -125,7 +127,7 @@ class NodeConnectivityResourceTest extends ManagerTestBase {
         sendHeartbeat(right, List.of(TunnelStatus.viaHub(left.id(), hub.id())));
         assertEquals("hub", get("/v1/nodes/right/tunnels").at("/items/0/path").asString());
 
-        manager.clock.advance(Timing.OFFLINE_AFTER);
+        manager.clock.advance(Timing.DEFAULT.offlineAfter());
         sendHeartbeat(left, List.of(TunnelStatus.viaHub(right.id(), hub.id())));
 
         assertEquals(List.of(right.id() + " -"), reportedPairs(left.id()));
@@ -137,6 +139,7 @@ class NodeConnectivityResourceTest extends ManagerTestBase {
         manager.clock.freeze();
         String body = """
                 {"epoch":1,"applied":0,"converged":0,"version":"1","backend":"test","peers":0,
+                 "maxFeatureLevel":1,"caGeneration":1,"rejectedNetmaps":0,
                  "tunnels":["%s -"],"failure":"no such device"}""".formatted(right.id());
         assertStatus(200, manager.clientFor(left).send("POST", "/v1/heartbeat", body));
 
@@ -156,7 +159,8 @@ class NodeConnectivityResourceTest extends ManagerTestBase {
                 .presence()
                 .recordHeartbeat(
                         manager.context.self(),
-                        new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", Heartbeat.NO_TUNNEL, 0));
+                        Heartbeat.builder(1, Revision.ZERO, Revision.ZERO, "1", Heartbeat.NO_TUNNEL)
+                                .build());
         assertEquals(0, get("/v1/mesh").path("hubs").size());
     }
 }

@@ -92,7 +92,7 @@ class NodeJoinResourceTest extends ManagerTestBase {
         // This join waits while its predecessor may still be alive; other joins are not blocked.
         manager.join("web-2");
         assertFalse(second.isDone());
-        manager.clock.advance(Timing.OFFLINE_AFTER);
+        manager.clock.advance(Timing.DEFAULT.offlineAfter());
         assertStatus(200, second.get(10, TimeUnit.SECONDS));
         assertEquals(
                 1,

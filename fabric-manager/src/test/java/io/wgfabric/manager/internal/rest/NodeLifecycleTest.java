@@ -28,7 +28,8 @@ import tools.jackson.databind.JsonNode;
 /** Tests a node's lifecycle from join to removal, as seen by operators and by the node itself. */
 @Timeout(120)
 class NodeLifecycleTest extends ManagerTestBase {
-    private static final Heartbeat HEARTBEAT = new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0);
+    private static final Heartbeat HEARTBEAT =
+            Heartbeat.builder(1, Revision.ZERO, Revision.ZERO, "1", "test").build();
 
     private JsonNode createToken(Map<String, Object> body) throws Exception {
         TestResponse response = manager.operatorClient().send("POST", "/v1/tokens", body);
@@ -45,10 +46,10 @@ class NodeLifecycleTest extends ManagerTestBase {
                 new InputStreamReader(manager.clientFor(node).openStream("/v1/watch"), StandardCharsets.UTF_8));
     }
 
-    /** Returns the next message of the watch stream that is not a ping. */
+    /** Returns the next message of the watch stream that is neither a ping nor the timing. */
     private static JsonNode nextMessage(BufferedReader lines) throws Exception {
         JsonNode line = Json.mapper().readTree(String.valueOf(lines.readLine()));
-        while (line.has("ping")) {
+        while (line.has("ping") || line.has("timing")) {
             line = Json.mapper().readTree(String.valueOf(lines.readLine()));
         }
         return line;

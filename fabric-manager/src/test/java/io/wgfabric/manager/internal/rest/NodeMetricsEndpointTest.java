@@ -30,6 +30,7 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Tests what {@code /metrics} reports about nodes: churn, key rotations and health. */
 class NodeMetricsEndpointTest extends ManagerTestBase {
@@ -67,12 +68,17 @@ class NodeMetricsEndpointTest extends ManagerTestBase {
     private void markOnline(NodeId node) {
         manager.context
                 .presence()
-                .recordHeartbeat(node, new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0));
+                .recordHeartbeat(
+                        node,
+                        Heartbeat.builder(1, Revision.ZERO, Revision.ZERO, "1", "test")
+                                .build());
     }
 
     private void report(JoinedNode node, String fields) throws Exception {
-        String body = """
-                {"epoch":1,"applied":0,"converged":0,"version":"1","backend":"test","peers":0,%s}""".formatted(fields.replace('\'', '"'));
+        ObjectNode body = Json.mapper()
+                .valueToTree(Heartbeat.builder(1, Revision.ZERO, Revision.ZERO, "1", "test")
+                        .build());
+        body.setAll((ObjectNode) Json.mapper().readTree("{" + fields.replace('\'', '"') + "}"));
         assertStatus(200, manager.clientFor(node).send("POST", "/v1/heartbeat", body));
     }
 
@@ -136,7 +142,7 @@ class NodeMetricsEndpointTest extends ManagerTestBase {
     void seriesFollowNodeFromJoinToRemoval() throws Exception {
         NodeId node = manager.join("web-1").id();
         assertEquals(List.of(), upSamples("web-1"), "the node is not known to be up or down yet");
-        manager.clock.advance(Timing.OFFLINE_AFTER);
+        manager.clock.advance(Timing.DEFAULT.offlineAfter());
         assertEquals(List.of("{functions=peer,node=web-1} 0.0"), upSamples("web-1"));
 
         markOnline(node);
@@ -155,7 +161,7 @@ class NodeMetricsEndpointTest extends ManagerTestBase {
         assertStatus(
                 201, admin.send("POST", "/v1/devices", Map.of("name", "phone", "publicKey", TestManager.newKey())));
         assertNonZero("fabric_node_joins_total", "{role=device} 1.0");
-        manager.clock.advance(Timing.OFFLINE_AFTER);
+        manager.clock.advance(Timing.DEFAULT.offlineAfter());
 
         NodeName name =
                 manager.view().node(manager.context.self()).orElseThrow().name();
@@ -167,10 +173,10 @@ class NodeMetricsEndpointTest extends ManagerTestBase {
         JoinedNode node = joinEphemeral("job-1");
         markOnline(node.id());
         assertEquals(List.of(), upSamples("job-1"));
-        manager.clock.advance(Timing.HEARTBEAT_INTERVAL);
+        manager.clock.advance(Timing.DEFAULT.heartbeatInterval());
         report(node, "'failure':'no such device'");
         assertNonZero("fabric_node_condition", "{condition=tunnel_down,node=job-1} 1.0");
-        manager.clock.advance(Timing.OFFLINE_AFTER);
+        manager.clock.advance(Timing.DEFAULT.offlineAfter());
         assertEquals(List.of(), upSamples("job-1"));
     }
 
@@ -195,11 +201,11 @@ class NodeMetricsEndpointTest extends ManagerTestBase {
         JoinedNode node = manager.join("web-1");
         String outdated = "'digest':" + Json.mapper().writeValueAsString(Bytes.sha256(new byte[0]));
         for (int i = 0; i < 3; i++) {
-            manager.clock.advance(OutdatedNetmapDetector.GRACE_PERIOD);
+            manager.clock.advance(Timing.DEFAULT.driftAfter());
             report(node, outdated);
         }
         assertNonZero("fabric_node_condition", "{condition=netmap_drift,node=web-1} 1.0");
-        manager.clock.advance(Timing.OFFLINE_AFTER);
+        manager.clock.advance(Timing.DEFAULT.offlineAfter());
         assertNonZero("fabric_node_condition");
     }
 
@@ -226,7 +232,7 @@ class NodeMetricsEndpointTest extends ManagerTestBase {
                     .orThrow();
         }
         ids.forEach(this::markOnline);
-        manager.clock.advance(Timing.OFFLINE_AFTER);
+        manager.clock.advance(Timing.DEFAULT.offlineAfter());
         ids.subList(0, peers - 1).forEach(this::markOnline);
         markOnline(manager.context.self());
 

@@ -142,13 +142,16 @@ class OpenApiContractTest extends ManagerTestBase {
         List<TunnelStatus> pairs = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
             NodeId node = ApiAuthorizationFixture.newNode(manager);
-            Heartbeat heartbeat = new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0);
+            Heartbeat heartbeat = Heartbeat.builder(1, Revision.ZERO, Revision.ZERO, "1", "test")
+                    .build();
             manager.context.presence().recordHeartbeat(node, heartbeat);
             pairs.add(TunnelStatus.direct(node, null)); // null: the handshake age would change between responses
             manager.issueToken(NodeRole.PEER, 1);
         }
-        Heartbeat withPairs =
-                new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 3, null, null, null, null, null, pairs);
+        Heartbeat withPairs = Heartbeat.builder(1, Revision.ZERO, Revision.ZERO, "1", "test")
+                .peers(3)
+                .tunnels(pairs)
+                .build();
         manager.context.presence().recordHeartbeat(manager.context.self(), withPairs);
         TestRestClient operator = manager.operatorClient();
         int lists = 0;

@@ -131,8 +131,10 @@ class OperatorApiTest extends ManagerTestBase {
     void nodeDetailsIncludeHeartbeatData() throws Exception {
         TestManager.JoinedNode peer = manager.join("peer");
         TrafficStats traffic = new TrafficStats(2L, 119L, 1 << 20, 1 << 21);
-        Heartbeat heartbeat =
-                new Heartbeat(1, new Revision(3), new Revision(2), "9.9", "kernel 1.0.0", 4, traffic, null);
+        Heartbeat heartbeat = Heartbeat.builder(1, new Revision(3), new Revision(2), "9.9", "kernel 1.0.0")
+                .peers(4)
+                .traffic(traffic)
+                .build();
 
         assertStatus(200, manager.clientFor(peer).send("POST", "/v1/heartbeat", heartbeat));
 
@@ -145,7 +147,7 @@ class OperatorApiTest extends ManagerTestBase {
         assertEquals(1 << 21, row.path("traffic").path("sentBytes").asInt());
         assertEquals(3, row.path("applied").asInt());
         assertTrue(row.path("lastSeen").isString());
-        manager.clock.advance(Timing.OFFLINE_AFTER);
+        manager.clock.advance(Timing.DEFAULT.offlineAfter());
         assertEquals("offline", get("/v1/nodes/peer").path("status").asString());
     }
 

@@ -8,10 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.internal.Agent;
 import io.wgfabric.agent.internal.NodeClientFactory;
-import io.wgfabric.agent.internal.wireguard.ObservedInterfaceState;
-import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
-import io.wgfabric.agent.internal.wireguard.WireGuardBackend;
-import io.wgfabric.agent.internal.wireguard.WireGuardChange;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.wire.JoinResponse;
@@ -20,7 +16,6 @@ import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -37,32 +32,6 @@ class AgentApprovalAndQuarantineTest extends ClusterTestBase {
     void start() throws Exception {
         cluster.init("m1");
         operator = cluster.operatorClient("m1");
-    }
-
-    /** A fake WireGuard backend that counts calls. Real interfaces need privileges that tests lack. */
-    private static final class CountingBackend implements WireGuardBackend {
-        private final AtomicInteger changes = new AtomicInteger();
-        private final AtomicInteger tearDowns = new AtomicInteger();
-
-        @Override
-        public ObservedWireGuardState read() {
-            return new ObservedWireGuardState(ObservedInterfaceState.absent(), ObservedInterfaceState.absent());
-        }
-
-        @Override
-        public void apply(List<WireGuardChange> requested) {
-            changes.addAndGet(requested.size());
-        }
-
-        @Override
-        public void tearDown() {
-            tearDowns.incrementAndGet();
-        }
-
-        @Override
-        public String description() {
-            return "none";
-        }
     }
 
     private LocalNodeStore store(String name) {

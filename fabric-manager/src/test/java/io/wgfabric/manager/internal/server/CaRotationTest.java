@@ -108,7 +108,9 @@ class CaRotationTest extends ClusterTestBase {
         });
         assertEquals(2, peer.caGeneration());
         Revision revision = new Revision(1);
-        Heartbeat heartbeat = new Heartbeat(1, revision, revision, "1", "test", 0, null, renewal.caGeneration());
+        Heartbeat heartbeat = Heartbeat.builder(1, revision, revision, "1", "test")
+                .caGeneration(renewal.caGeneration())
+                .build();
         var unused = client.call("POST", "/v1/heartbeat", heartbeat, String.class);
     }
 

@@ -62,7 +62,8 @@ class NodePresenceTest extends ClusterTestBase {
     private void sendHeartbeat(ManagerServer server) throws IOException {
         ControlPlaneClient client =
                 NodeClientFactory.of(new LocalNodeStore(root.resolve("peer")), List.of(api(server)));
-        Heartbeat heartbeat = new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0);
+        Heartbeat heartbeat =
+                Heartbeat.builder(1, Revision.ZERO, Revision.ZERO, "1", "test").build();
         client.call("POST", "/v1/heartbeat", heartbeat, Void.class);
     }
 

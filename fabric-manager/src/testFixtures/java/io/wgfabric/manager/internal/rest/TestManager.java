@@ -45,6 +45,7 @@ import io.wgfabric.manager.internal.server.TestCluster;
 import io.wgfabric.manager.internal.server.TestHttpServerFactory;
 import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.protocol.internal.FeatureLevels;
+import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.crypto.Certificates;
@@ -113,9 +114,16 @@ final class TestManager implements AutoCloseable {
                 ClusterKeyring.tracking(fabric::view, view -> sealer, CertificateAuthority.NODE_CERT_LIFETIME);
         NetmapPublisher netmaps = new NetmapPublisher(keyring::signer);
         RejectedRequestAuditor rejections = new RejectedRequestAuditor();
-        NodePresenceTracker presence = new NodePresenceTracker(clock);
+        NodePresenceTracker presence = new NodePresenceTracker(clock, Timing.DEFAULT);
         NodeJoinService admission = new NodeJoinService(
-                fabric, keyring, netmaps, rejections, view -> Bytes.of(sealingKey), clock, presence::isOffline);
+                fabric,
+                keyring,
+                netmaps,
+                rejections,
+                view -> Bytes.of(sealingKey),
+                clock,
+                presence::isSilent,
+                Timing.DEFAULT);
         context = new RestApiDependencies(
                 fabric,
                 keyring,
@@ -129,8 +137,8 @@ final class TestManager implements AutoCloseable {
                 netmaps,
                 rejections,
                 presence,
-                new ClonedNodeDetector(),
-                new OutdatedNetmapDetector(),
+                new ClonedNodeDetector(Timing.DEFAULT),
+                new OutdatedNetmapDetector(Timing.DEFAULT),
                 self,
                 clock);
         KeyPair keyPair = KeyPairs.generateP256();
@@ -313,7 +321,8 @@ final class TestManager implements AutoCloseable {
                                 FeatureLevels.LATEST,
                                 ManagerEncryptionKey.generate().publicKey())
                         : null,
-                Certificates.createCsr(tls));
+                Certificates.createCsr(tls),
+                FeatureLevels.LATEST);
     }
 
     JoinedNode join(String name) throws IOException, InterruptedException {

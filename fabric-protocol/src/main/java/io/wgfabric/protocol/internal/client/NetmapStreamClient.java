@@ -7,6 +7,7 @@ import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.netmap.SignedNetmap;
 import io.wgfabric.protocol.internal.netmap.SignedNetmapDelta;
 import io.wgfabric.protocol.internal.system.SchedulingDelay;
+import io.wgfabric.protocol.internal.wire.KeepaliveMode;
 import io.wgfabric.protocol.internal.wire.ProbeMessages.ProbeInstruction;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -17,6 +18,7 @@ import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -29,17 +31,10 @@ import tools.jackson.core.JacksonException;
  * line-delimited, runs over HTTP/2, and carries keepalives between updates. Runs on its own thread until closed.
  */
 public final class NetmapStreamClient implements AutoCloseable {
-    /** How long the stream may be silent before the manager is considered dead. Managers send a keepalive every 2 s. */
-    static final Duration READ_TIMEOUT = Duration.ofSeconds(5);
+    /** The start of the line with which a manager opens the stream. */
+    private static final String TIMING_PREFIX = "{\"timing\":";
 
-    /** How late a line may be after a keepalive that announces a longer silence. */
-    private static final Duration ANNOUNCED_SILENCE_MARGIN = Duration.ofMillis(1_500);
-
-    /** The last field of such a line, in seconds. Managers send it only to a node that has asked for it. */
-    private static final String SILENCE_FIELD = "\"next\":";
-
-    /** The prefix of a keepalive line. Most lines are keepalives and need no parsing. */
-    private static final String KEEPALIVE_PREFIX = "{\"ping\":";
+    private static final Duration MIN_WATCHDOG_DELAY = Duration.ofMillis(500);
 
     public static final Duration MIN_BACKOFF = Duration.ofMillis(100);
     public static final Duration MAX_BACKOFF = Duration.ofSeconds(3);
@@ -82,7 +77,7 @@ public final class NetmapStreamClient implements AutoCloseable {
             @Nullable String netmap,
             @Nullable List<String> deltas,
             @Nullable String pending,
-            @Nullable Long ping,
+
             @Nullable ProbeInstruction probe,
             @Nullable String excluded,
             @Nullable Long epoch,
@@ -94,13 +89,16 @@ public final class NetmapStreamClient implements AutoCloseable {
         }
     }
 
+    private record TimingMessage(@Nullable Timing timing) {}
+
     private final ControlPlaneClient client;
     private final Listener listener;
     private final Thread reader;
     private final Thread watchdog;
     private volatile boolean closed;
     private volatile long lastLineNanos;
-    private volatile Duration readTimeout = READ_TIMEOUT;
+    private volatile Timing timing = Timing.DEFAULT;
+    private volatile KeepaliveMode mode = KeepaliveMode.BASIC;
     private volatile @Nullable InputStream activeStream;
     private final AtomicLong streamCount = new AtomicLong();
 
@@ -125,6 +123,11 @@ public final class NetmapStreamClient implements AutoCloseable {
         watchdog.start();
     }
 
+    /** Returns the timing that a manager last sent, or the default before the first stream. */
+    public Timing timing() {
+        return timing;
+    }
+
     /** Returns the number of streams opened so far, including reconnects. */
     public long streamCount() {
         return streamCount.get();
@@ -141,7 +144,7 @@ public final class NetmapStreamClient implements AutoCloseable {
             Duration maxBackoff = MAX_BACKOFF;
             try (InputStream stream = connect("/v1/watch" + listener.query())) {
                 lastLineNanos = System.nanoTime();
-                readTimeout = READ_TIMEOUT;
+                mode = KeepaliveMode.BASIC;
                 activeStream = stream;
                 streamCount.incrementAndGet();
                 listener.onOpen();
@@ -206,8 +209,13 @@ public final class NetmapStreamClient implements AutoCloseable {
     }
 
     private boolean dispatch(String text) throws IOException {
-        if (text.startsWith(KEEPALIVE_PREFIX)) {
-            readTimeout = readTimeoutAfter(text);
+        Optional<KeepaliveMode> keepalive = KeepaliveMode.ofLine(text);
+        if (keepalive.isPresent()) {
+            mode = keepalive.get();
+            return true;
+        }
+        if (text.startsWith(TIMING_PREFIX)) {
+            timing = parseTiming(text).orElse(timing);
             return true;
         }
         if (SignedNetmapDelta.hasDeltaFraming(text)) {
@@ -237,14 +245,21 @@ public final class NetmapStreamClient implements AutoCloseable {
         return true;
     }
 
-    /** Returns the timeout that follows a keepalive line. A manager cannot extend it beyond the idle probe interval. */
-    static Duration readTimeoutAfter(String keepalive) {
-        int field = keepalive.indexOf(SILENCE_FIELD);
-        if (field < 0) {
-            return READ_TIMEOUT;
+    /**
+     * Returns the timing that a line of the stream states, if any. An invalid timing is ignored, because it must not cost
+     * the node its netmap updates.
+     */
+    public static Optional<Timing> parseTiming(String line) {
+        if (!line.startsWith(TIMING_PREFIX)) {
+            return Optional.empty();
         }
-        long seconds = Long.parseLong(keepalive, field + SILENCE_FIELD.length(), keepalive.length() - 1, 10);
-        return ANNOUNCED_SILENCE_MARGIN.plusSeconds(Math.min(seconds, Timing.IDLE_PROBE_INTERVAL.toSeconds()));
+        try {
+            return Optional.ofNullable(Json.readTolerant(line.getBytes(StandardCharsets.UTF_8), TimingMessage.class)
+                    .timing());
+        } catch (JacksonException e) {
+            LOGGER.log(Level.WARNING, "Ignoring invalid timing from a manager: {0}", e.getOriginalMessage());
+            return Optional.empty();
+        }
     }
 
     /** Returns the reason in a manager's message about a quarantine or removal, without the leading status. */
@@ -254,13 +269,14 @@ public final class NetmapStreamClient implements AutoCloseable {
 
     /** Aborts a read that is blocked on an unresponsive manager. */
     private void runWatchdog() {
-        long delayNanos = READ_TIMEOUT.toNanos();
+        long delayNanos = mode.readTimeout(timing).toNanos();
         while (!closed) {
             long dueNanos = System.nanoTime() + delayNanos;
             LockSupport.parkNanos(delayNanos);
             SchedulingDelay.PROCESS.record(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - dueNanos));
             InputStream stream = activeStream;
             long idleNanos = stream == null ? 0 : System.nanoTime() - lastLineNanos;
+            Duration readTimeout = mode.readTimeout(timing);
             long timeoutNanos = SchedulingDelay.PROCESS.extend(readTimeout.toNanos());
             if (stream != null && idleNanos > timeoutNanos) {
                 lastLineNanos = System.nanoTime();
@@ -270,7 +286,7 @@ public final class NetmapStreamClient implements AutoCloseable {
                 closeQuietly(stream);
             }
             // Sleep until the timeout can next expire, to minimize wakeups on an idle node.
-            delayNanos = Math.max(readTimeout.toNanos() - idleNanos, READ_TIMEOUT.toNanos() / 10);
+            delayNanos = Math.max(readTimeout.toNanos() - idleNanos, MIN_WATCHDOG_DELAY.toNanos());
         }
     }
 

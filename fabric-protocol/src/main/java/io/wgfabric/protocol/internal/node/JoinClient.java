@@ -10,6 +10,7 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.protocol.internal.FeatureLevels;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import io.wgfabric.protocol.internal.client.ProxySettings;
@@ -218,7 +219,8 @@ public final class JoinClient {
                 store.publicKeys(),
                 endpoints,
                 options.services(),
-                Certificates.createCsr(tls));
+                Certificates.createCsr(tls),
+                FeatureLevels.LATEST);
         JoinResponse response;
         try (client) {
             response = sendWithRetry(client, join, onWait);

@@ -8,6 +8,7 @@ import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.TunnelStatus;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.TrafficStats;
+import io.wgfabric.protocol.internal.FeatureLevels;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -20,17 +21,20 @@ import org.jspecify.annotations.Nullable;
  * @param epoch the epoch of the node's netmap, to which both revisions belong
  * @param applied the latest netmap revision that the node has applied
  * @param converged the latest revision at which every tunnel was on the correct interface slot
- * @param version the agent's version
+ * @param version the agent's version, for display only
+ * @param maxFeatureLevel the highest feature level that the agent supports, which is all that it states about its
+ *     capabilities
  * @param backend the WireGuard implementation, and its version if known
  * @param peers the number of peers with a handshake in the last three minutes
  * @param traffic the totals over all tunnels; null if the node has no tunnels
- * @param caGeneration the generation of the CA that issued the node's certificate; null if not reported
- * @param digest the digest of the applied netmap, equal on all nodes with that netmap; null if not reported
- * @param rejectedNetmaps the number of netmaps rejected since the agent started; null if not reported
- * @param pendingHandshakes the peers whose pending handshakes are all that prevents convergence on the applied revision; null or
- *     empty if something else prevents it or there are more than {@link #MAX_PENDING_HANDSHAKES}
- * @param tunnels reports on the tunnels that are not idle; null if not reported. A node lists all
- *     of them, or else {@link #MAX_TUNNELS} that are consecutive in the cyclic order of peer IDs
+ * @param caGeneration the generation of the CA that issued the node's certificate
+ * @param digest the digest of the applied netmap, equal on all nodes with that netmap; null if the node has none, or is
+ *     about to apply a newer one
+ * @param rejectedNetmaps the number of netmaps rejected since the agent started
+ * @param pendingHandshakes the peers whose pending handshakes are all that prevents convergence on the applied
+ *     revision; null if something else prevents it or there are more than {@link #MAX_PENDING_HANDSHAKES}
+ * @param tunnels reports on the tunnels that are not idle: all of them, or else {@link #MAX_TUNNELS} that are
+ *     consecutive in the cyclic order of peer IDs. Null if they are left out, as when managers share the heartbeat
  * @param filterError why the node has no packet filter; null if it has one
  * @param forwarding the state of forwarded subnets and devices; null unless a manager requested it with
  *     {@link HeartbeatResponse#monitoring}
@@ -45,12 +49,13 @@ public record Heartbeat(
         Revision applied,
         Revision converged,
         String version,
+        int maxFeatureLevel,
         String backend,
         int peers,
         @Nullable TrafficStats traffic,
-        @Nullable Integer caGeneration,
+        int caGeneration,
         @Nullable Bytes digest,
-        @Nullable Long rejectedNetmaps,
+        long rejectedNetmaps,
         @Nullable List<NodeId> pendingHandshakes,
         @Nullable List<TunnelStatus> tunnels,
         @Nullable String filterError,
@@ -115,9 +120,7 @@ public record Heartbeat(
         Objects.requireNonNull(applied);
         Objects.requireNonNull(converged);
         require(digest == null || digest.length() == SHA256_BYTES, "heartbeat field 'digest' must be a SHA-256 hash");
-        require(
-                rejectedNetmaps == null || rejectedNetmaps >= 0,
-                "heartbeat field 'rejectedNetmaps' must not be negative");
+        require(rejectedNetmaps >= 0, "heartbeat field 'rejectedNetmaps' must not be negative");
         require(peers >= 0 && epoch >= 0, "heartbeat fields 'peers' and 'epoch' must not be negative");
         require(
                 version.length() <= MAX_LENGTH && backend.length() <= MAX_LENGTH,
@@ -142,65 +145,21 @@ public record Heartbeat(
         require(
                 declinedRoutes == null || declinedRoutes.size() <= ClusterLimits.MAX_ROUTES,
                 "heartbeat field 'declinedRoutes' must list at most " + ClusterLimits.MAX_ROUTES + " ranges");
-        declinedRoutes = declinedRoutes == null ? null : List.copyOf(declinedRoutes);
-        exitSubnets = exitSubnets == null ? null : List.copyOf(exitSubnets);
-        pendingHandshakes = pendingHandshakes == null ? null : List.copyOf(pendingHandshakes);
+        declinedRoutes = nullIfEmpty(declinedRoutes);
+        exitSubnets = nullIfEmpty(exitSubnets);
+        pendingHandshakes = nullIfEmpty(pendingHandshakes);
         tunnels = tunnels == null ? null : List.copyOf(tunnels);
+    }
+
+    /** These lists are usually empty, and a null field is not sent. */
+    private static <T> @Nullable List<T> nullIfEmpty(@Nullable List<T> list) {
+        return list == null || list.isEmpty() ? null : List.copyOf(list);
     }
 
     private static void require(boolean condition, String message) {
         if (!condition) {
             throw new IllegalArgumentException(message);
         }
-    }
-
-    public Heartbeat(long epoch, Revision applied, Revision converged, String version, String backend, int peers) {
-        this(epoch, applied, converged, version, backend, peers, null, null);
-    }
-
-    public Heartbeat(
-            long epoch,
-            Revision applied,
-            Revision converged,
-            String version,
-            String backend,
-            int peers,
-            @Nullable TrafficStats traffic,
-            @Nullable Integer caGeneration) {
-        this(epoch, applied, converged, version, backend, peers, traffic, caGeneration, null, null, null, null);
-    }
-
-    public Heartbeat(
-            long epoch,
-            Revision applied,
-            Revision converged,
-            String version,
-            String backend,
-            int peers,
-            @Nullable TrafficStats traffic,
-            @Nullable Integer caGeneration,
-            @Nullable Bytes digest,
-            @Nullable Long rejectedNetmaps,
-            @Nullable List<NodeId> pendingHandshakes,
-            @Nullable List<TunnelStatus> tunnels) {
-        this(
-                epoch,
-                applied,
-                converged,
-                version,
-                backend,
-                peers,
-                traffic,
-                caGeneration,
-                digest,
-                rejectedNetmaps,
-                pendingHandshakes,
-                tunnels,
-                null,
-                null,
-                null,
-                null,
-                null);
     }
 
     /** Returns whether the node reports that all of its tunnels are idle. */
@@ -210,48 +169,18 @@ public record Heartbeat(
 
     /** Returns whether two heartbeats differ at most in the revisions and digest of the netmap. */
     public boolean equalsIgnoringNetmap(Heartbeat other) {
-        return other.equals(new Heartbeat(
-                epoch,
-                other.applied,
-                other.converged,
-                version,
-                backend,
-                peers,
-                traffic,
-                caGeneration,
-                other.digest,
-                rejectedNetmaps,
-                pendingHandshakes,
-                tunnels,
-                filterError,
-                forwarding,
-                exitSubnets,
-                failure,
-                declinedRoutes));
+        return other.equals(toBuilder()
+                .applied(other.applied)
+                .converged(other.converged)
+                .digest(other.digest)
+                .build());
     }
 
     /** Returns a copy of this heartbeat without the per-tunnel status reports. It still shows an idle node as such. */
     public Heartbeat withoutTunnels() {
         return tunnels == null || hasOnlyIdleTunnels()
                 ? this
-                : new Heartbeat(
-                        epoch,
-                        applied,
-                        converged,
-                        version,
-                        backend,
-                        peers,
-                        traffic,
-                        caGeneration,
-                        digest,
-                        rejectedNetmaps,
-                        pendingHandshakes,
-                        null,
-                        filterError,
-                        forwarding,
-                        exitSubnets,
-                        failure,
-                        declinedRoutes);
+                : toBuilder().tunnels(null).build();
     }
 
     /**
@@ -264,7 +193,6 @@ public record Heartbeat(
     /** Returns whether the node has fully applied the given state version. Tunnels to offline peers are ignored. */
     public boolean isConvergedAt(StateVersion target, Predicate<NodeId> isOffline) {
         boolean convergedWithOnline = pendingHandshakes != null
-                && !pendingHandshakes.isEmpty()
                 && pendingHandshakes.stream().allMatch(isOffline)
                 && !new StateVersion(epoch, applied).isBefore(target);
         return convergedWithOnline || isConvergedAt(target);
@@ -277,24 +205,155 @@ public record Heartbeat(
                 : Optional.ofNullable(failure).map(FAILURE_PREFIX::concat);
     }
 
-    public Heartbeat withoutForwardingReport() {
-        return new Heartbeat(
-                epoch,
-                applied,
-                converged,
-                version,
-                backend,
-                peers,
-                traffic,
-                caGeneration,
-                digest,
-                rejectedNetmaps,
-                pendingHandshakes,
-                tunnels,
-                filterError,
-                null,
-                exitSubnets,
-                failure,
-                declinedRoutes);
+    /** Starts the heartbeat of an agent of this build that has nothing else to report. */
+    public static Builder builder(long epoch, Revision applied, Revision converged, String version, String backend) {
+        return new Builder(epoch, applied, converged, version, backend);
+    }
+
+    public Builder toBuilder() {
+        return builder(epoch, applied, converged, version, backend)
+                .maxFeatureLevel(maxFeatureLevel)
+                .peers(peers)
+                .traffic(traffic)
+                .caGeneration(caGeneration)
+                .digest(digest)
+                .rejectedNetmaps(rejectedNetmaps)
+                .pendingHandshakes(pendingHandshakes)
+                .tunnels(tunnels)
+                .filterError(filterError)
+                .forwarding(forwarding)
+                .exitSubnets(exitSubnets)
+                .failure(failure)
+                .declinedRoutes(declinedRoutes);
+    }
+
+    /**
+     * The only caller of the constructor, so that a new field affects only the code that uses it. Make such a field
+     * nullable, because managers are upgraded before agents.
+     */
+    public static final class Builder {
+        private final long epoch;
+        private Revision applied;
+        private Revision converged;
+        private final String version;
+        private int maxFeatureLevel = FeatureLevels.LATEST;
+        private final String backend;
+        private int peers;
+        private @Nullable TrafficStats traffic;
+        private int caGeneration;
+        private @Nullable Bytes digest;
+        private long rejectedNetmaps;
+        private @Nullable List<NodeId> pendingHandshakes;
+        private @Nullable List<TunnelStatus> tunnels;
+        private @Nullable String filterError;
+        private @Nullable ForwardingReport forwarding;
+        private @Nullable List<Prefix> exitSubnets;
+        private @Nullable String failure;
+        private @Nullable List<Prefix> declinedRoutes;
+
+        private Builder(long epoch, Revision applied, Revision converged, String version, String backend) {
+            this.epoch = epoch;
+            this.applied = applied;
+            this.converged = converged;
+            this.version = version;
+            this.backend = backend;
+        }
+
+        public Builder applied(Revision value) {
+            applied = value;
+            return this;
+        }
+
+        public Builder converged(Revision value) {
+            converged = value;
+            return this;
+        }
+
+        public Builder maxFeatureLevel(int value) {
+            maxFeatureLevel = value;
+            return this;
+        }
+
+        public Builder peers(int value) {
+            peers = value;
+            return this;
+        }
+
+        public Builder traffic(@Nullable TrafficStats value) {
+            traffic = value;
+            return this;
+        }
+
+        public Builder caGeneration(int value) {
+            caGeneration = value;
+            return this;
+        }
+
+        public Builder digest(@Nullable Bytes value) {
+            digest = value;
+            return this;
+        }
+
+        public Builder rejectedNetmaps(long value) {
+            rejectedNetmaps = value;
+            return this;
+        }
+
+        public Builder pendingHandshakes(@Nullable List<NodeId> value) {
+            pendingHandshakes = value;
+            return this;
+        }
+
+        public Builder tunnels(@Nullable List<TunnelStatus> value) {
+            tunnels = value;
+            return this;
+        }
+
+        public Builder filterError(@Nullable String value) {
+            filterError = value;
+            return this;
+        }
+
+        public Builder forwarding(@Nullable ForwardingReport value) {
+            forwarding = value;
+            return this;
+        }
+
+        public Builder exitSubnets(@Nullable List<Prefix> value) {
+            exitSubnets = value;
+            return this;
+        }
+
+        public Builder failure(@Nullable String value) {
+            failure = value;
+            return this;
+        }
+
+        public Builder declinedRoutes(@Nullable List<Prefix> value) {
+            declinedRoutes = value;
+            return this;
+        }
+
+        public Heartbeat build() {
+            return new Heartbeat(
+                    epoch,
+                    applied,
+                    converged,
+                    version,
+                    maxFeatureLevel,
+                    backend,
+                    peers,
+                    traffic,
+                    caGeneration,
+                    digest,
+                    rejectedNetmaps,
+                    pendingHandshakes,
+                    tunnels,
+                    filterError,
+                    forwarding,
+                    exitSubnets,
+                    failure,
+                    declinedRoutes);
+        }
     }
 }

@@ -10,14 +10,13 @@ import org.jspecify.annotations.Nullable;
  * A manager's response to a heartbeat.
  *
  * @param monitoring what the node must monitor; null unless it takes part in failover
- * @param idle whether the node's watch stream now proves its liveness, so that it may skip unchanged heartbeats; null
- *     if the node did not request this
+ * @param probed whether probes of the node's watch stream now show that it is alive, so that it may skip unchanged
+ *     heartbeats
  */
-public record HeartbeatResponse(
-        @Nullable MonitoringAssignment monitoring, @Nullable Boolean idle) {
+public record HeartbeatResponse(@Nullable MonitoringAssignment monitoring, boolean probed) {
     /**
      * A manager's instruction to a node to monitor routes for failover. The node then sends a heartbeat with a {@link
-     * Heartbeat.ForwardingReport} every second.
+     * Heartbeat.ForwardingReport} at the shorter interval for failover.
      *
      * @param subnets the subnets that it shares with another router
      * @param devicesToContact the devices of a failed gateway, with which this node must initiate a handshake

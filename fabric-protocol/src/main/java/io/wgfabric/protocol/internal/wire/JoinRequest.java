@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param endpoints where other nodes reach the node's WireGuard interfaces
  * @param services the service addresses of a joining manager; null for a peer
  * @param certificateRequest a DER-encoded PKCS #10 CSR for the node's TLS key
+ * @param maxFeatureLevel the highest feature level that the node's software supports
  */
 @SentByAgent
 public record JoinRequest(
@@ -33,7 +34,8 @@ public record JoinRequest(
         NodePublicKeys keys,
         NodeEndpoints endpoints,
         @Nullable ManagerEndpoints services,
-        Bytes certificateRequest) {
+        Bytes certificateRequest,
+        int maxFeatureLevel) {
 
     public JoinRequest {
         Objects.requireNonNull(requestId);

@@ -6,10 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.internal.TunnelStatus;
+import io.wgfabric.api.net.Prefix;
 import io.wgfabric.protocol.internal.codec.Json;
 import java.util.Collections;
 import java.util.List;
@@ -19,7 +21,8 @@ import org.junit.jupiter.api.Test;
 
 class HeartbeatTest {
     private static boolean convergedAt(long epoch, long converged, long targetEpoch, long target) {
-        return new Heartbeat(epoch, new Revision(converged), new Revision(converged), "1", "test", 0)
+        return Heartbeat.builder(epoch, new Revision(converged), new Revision(converged), "1", "test")
+                .build()
                 .isConvergedAt(new StateVersion(targetEpoch, new Revision(target)));
     }
 
@@ -36,8 +39,9 @@ class HeartbeatTest {
     }
 
     private static Heartbeat awaiting(long applied, @Nullable List<NodeId> awaits) {
-        return new Heartbeat(
-                1, new Revision(applied), new Revision(3), "1", "test", 0, null, null, null, null, awaits, null);
+        return Heartbeat.builder(1, new Revision(applied), new Revision(3), "1", "test")
+                .pendingHandshakes(awaits)
+                .build();
     }
 
     @Test
@@ -52,7 +56,7 @@ class HeartbeatTest {
         assertFalse(
                 awaiting(7, List.of()).isConvergedAt(target, isOffline),
                 "something other than a pending handshake prevents convergence");
-        assertFalse(awaiting(7, null).isConvergedAt(target, isOffline), "an older agent does not report awaited peers");
+        assertFalse(awaiting(7, null).isConvergedAt(target, isOffline));
         assertTrue(awaiting(7, null).isConvergedAt(new StateVersion(1, new Revision(3)), isOffline));
     }
 
@@ -63,7 +67,9 @@ class HeartbeatTest {
     }
 
     private static Heartbeat withPairs(List<TunnelStatus> pairs) {
-        return new Heartbeat(1, new Revision(1), new Revision(1), "1", "test", 0, null, null, null, null, null, pairs);
+        return Heartbeat.builder(1, new Revision(1), new Revision(1), "1", "test")
+                .tunnels(pairs)
+                .build();
     }
 
     @Test
@@ -80,11 +86,33 @@ class HeartbeatTest {
 
     @Test
     void parsesHeartbeatWithoutPairReports() {
-        String json = "{\"epoch\":1,\"applied\":0,\"converged\":0,\"version\":\"1\",\"backend\":\"test\",\"peers\":0}";
-        Heartbeat old = Json.mapper().readValue(json, Heartbeat.class);
-        assertNull(old.tunnels());
+        String json = "{\"epoch\":1,\"applied\":0,\"converged\":0,\"version\":\"1\",\"backend\":\"test\","
+                + "\"maxFeatureLevel\":1,\"caGeneration\":1,\"rejectedNetmaps\":0,\"peers\":0}";
+        Heartbeat parsed = Json.mapper().readValue(json, Heartbeat.class);
+        assertNull(parsed.tunnels());
         assertNull(withPairs(List.of(TunnelStatus.direct(NodeId.of(2), null)))
                 .withoutTunnels()
                 .tunnels());
+    }
+
+    @Test
+    void copyKeepsOptionalFields() {
+        List<Prefix> subnets = List.of(Prefix.parse("192.0.2.0/24"));
+        Heartbeat full = Heartbeat.builder(1, new Revision(3), new Revision(2), "1", "test")
+                .maxFeatureLevel(4)
+                .peers(5)
+                .caGeneration(6)
+                .rejectedNetmaps(7)
+                .digest(Bytes.of(new byte[32]))
+                .pendingHandshakes(List.of(NodeId.of(2)))
+                .tunnels(List.of())
+                .filterError("no nft")
+                .forwarding(new Heartbeat.ForwardingReport(subnets, List.of()))
+                .exitSubnets(subnets)
+                .failure("no interface")
+                .declinedRoutes(subnets)
+                .build();
+
+        assertEquals(full, full.toBuilder().build());
     }
 }

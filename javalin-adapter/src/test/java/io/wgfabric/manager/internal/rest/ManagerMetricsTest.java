@@ -32,7 +32,8 @@ class ManagerMetricsTest {
 
     /** Scrapes the manager's metrics. First creates the series of a node, a successful request and a failed one. */
     static String scrape(TestManager manager) throws Exception {
-        Heartbeat heartbeat = new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0);
+        Heartbeat heartbeat =
+                Heartbeat.builder(1, Revision.ZERO, Revision.ZERO, "1", "test").build();
         manager.context.presence().recordHeartbeat(manager.context.self(), heartbeat);
         TestRestClient operator = manager.operatorClient();
         assertStatus(200, operator.send("GET", "/v1/status"));

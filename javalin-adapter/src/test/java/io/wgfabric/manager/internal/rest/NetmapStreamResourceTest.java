@@ -26,6 +26,7 @@ import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.state.InternalCommand;
 import io.wgfabric.protocol.internal.Timing;
+import io.wgfabric.protocol.internal.client.NetmapStreamClient;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.PublishedNetmap;
@@ -46,6 +47,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.UnaryOperator;
 import javax.net.ssl.SSLSocket;
@@ -82,6 +84,7 @@ class NetmapStreamResourceTest {
         NetmapStreamReader(TestRestClient client, String query) throws Exception {
             InputStream stream = client.openStream("/v1/watch" + query);
             reader = new BufferedReader(new InputStreamReader(stream, StandardCharsets.UTF_8));
+            assertEquals(Optional.of(Timing.DEFAULT), NetmapStreamClient.parseTiming(reader.readLine()));
         }
 
         JsonNode next() {
@@ -197,8 +200,9 @@ class NetmapStreamResourceTest {
         TestManager.JoinedNode idle = manager.join("idle");
         TestManager.JoinedNode active = manager.join("active");
         addPeers(100);
-        var heartbeat =
-                new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0, null, null, null, null, null, List.of());
+        var heartbeat = Heartbeat.builder(1, Revision.ZERO, Revision.ZERO, "1", "test")
+                .tunnels(List.of())
+                .build();
         assertStatus(200, manager.clientFor(idle).send("POST", "/v1/heartbeat", heartbeat));
         try (NetmapStreamReader idleWatch = new NetmapStreamReader(manager.clientFor(idle));
                 NetmapStreamReader activeWatch = new NetmapStreamReader(manager.clientFor(active));
@@ -390,7 +394,7 @@ class NetmapStreamResourceTest {
         try (NetmapStreamReader watch = new NetmapStreamReader(manager.clientFor(peer))) {
             watch.nextNetmap();
 
-            assertEquals(manager.view().revision().number(), watch.next("ping").asLong());
+            assertEquals("basic", watch.next("ping").asString());
         }
     }
 
@@ -399,10 +403,11 @@ class NetmapStreamResourceTest {
     void streamProbesKeepIdleNodeOnline() throws Exception {
         TestManager.JoinedNode peer = manager.join("resting");
         TestRestClient client = manager.clientFor(peer);
-        Heartbeat heartbeat = new Heartbeat(1, Revision.ZERO, Revision.ZERO, "0", "kernel", 0);
-        Callable<Boolean> requestIdle = () -> client.send("POST", "/v1/heartbeat?idle=true", heartbeat)
+        Heartbeat heartbeat = Heartbeat.builder(1, Revision.ZERO, Revision.ZERO, "0", "kernel")
+                .build();
+        Callable<Boolean> requestIdle = () -> client.send("POST", "/v1/heartbeat", heartbeat)
                 .json()
-                .path("idle")
+                .path("probed")
                 .asBoolean();
         assertFalse(requestIdle.call(), "a node without a watch stream must not go idle");
         try (NetmapStreamReader watch = new NetmapStreamReader(client)) {
@@ -411,7 +416,7 @@ class NetmapStreamResourceTest {
             // A copy that was meant for a second manager must not end the probes.
             assertEquals(200, client.send("POST", "/v1/heartbeat", heartbeat).status());
 
-            manager.clock.advance(Timing.OFFLINE_AFTER);
+            manager.clock.advance(Timing.DEFAULT.offlineAfter());
             await().atMost(Duration.ofSeconds(30))
                     .until(() -> manager.context.presence().status(peer.id()) == NodePresenceTracker.Status.ONLINE);
 

@@ -195,6 +195,7 @@ class SlowClientsTest {
         TestRestClient normal = manager.operatorClient();
         try (BufferedReader watch = new BufferedReader(
                 new InputStreamReader(manager.clientFor(node).openStream("/v1/watch"), StandardCharsets.UTF_8))) {
+            assertTrue(String.valueOf(watch.readLine()).contains("timing"));
             assertTrue(String.valueOf(watch.readLine()).contains("netmap"));
             List<SlowClient> slow = new ArrayList<>();
             try {
@@ -340,7 +341,8 @@ class SlowClientsTest {
     @Test
     void connectionThatCarriedAHeartbeatOutlivesTheIdleTimeout() throws Exception {
         SSLContext member = manager.join("idle").tls();
-        byte[] heartbeat = Json.write(new Heartbeat(1, Revision.ZERO, Revision.ZERO, "0", "kernel", 0));
+        byte[] heartbeat = Json.write(Heartbeat.builder(1, Revision.ZERO, Revision.ZERO, "0", "kernel")
+                .build());
         try (RawSocketClient reporting = RawSocketClient.tls(manager, member, "http/1.1")) {
             reporting.write(
                     "POST /v1/heartbeat HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\nContent-Length: "

@@ -1,6 +1,7 @@
 package io.wgfabric.manager.internal.rest.watch;
 
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.netmap.NetmapDelta;
@@ -22,9 +23,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class IdleNodeUpdateScheduler {
     private static final Duration DELAY_PER_MEMBER = Duration.ofMillis(100);
-
-    /** The longest wait. It is below the time after which a node's netmap counts as outdated. */
-    static final Duration MAX_DELAY = Duration.ofSeconds(10);
 
     /** A netmap that idle nodes may get later. */
     public static final class Deferral {
@@ -106,7 +104,7 @@ public final class IdleNodeUpdateScheduler {
 
     private static Duration delay(Netmap netmap) {
         Duration scaled = DELAY_PER_MEMBER.multipliedBy(netmap.members().size());
-        return scaled.compareTo(MAX_DELAY) < 0 ? scaled : MAX_DELAY;
+        return scaled.compareTo(Timing.MAX_UPDATE_DELAY) < 0 ? scaled : Timing.MAX_UPDATE_DELAY;
     }
 
     private Optional<Deferral> deliver(PublishedNetmap latest) {

@@ -1,13 +1,16 @@
 package io.wgfabric.manager.internal.rest.watch;
 
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.Revision;
 import io.wgfabric.manager.http.RestResponse;
+import io.wgfabric.protocol.internal.Timing;
+import io.wgfabric.protocol.internal.codec.Json;
+import io.wgfabric.protocol.internal.wire.KeepaliveMode;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -23,12 +26,10 @@ public final class NetmapStream {
     /** The maximum number of bytes per write. Small writes reveal whether a slow client is still reading. */
     private static final int CHUNK_BYTES = 64 << 10;
 
-    /** The idle time after which a keepalive line is sent. Every agent expects one at this rate by default. */
-    static final Duration PING_INTERVAL = Duration.ofSeconds(2);
-
     private final NodeId node;
     private final Instant expires;
     private final int caGeneration;
+    private final Timing timing;
     private final RestResponse.StreamOutput output;
     private final NetmapStreamKeepalive prober;
     private final Executor writers;
@@ -48,18 +49,14 @@ public final class NetmapStream {
     private volatile NetmapUpdate.WatchPosition position;
     private @Nullable ByteBuffer pendingLine;
 
-    /** The message that opens the stream if no update is pending. Null once anything has been sent. */
-    private @Nullable ByteBuffer initialLine;
-
     private @Nullable ByteBuffer current;
-    private boolean started;
     private boolean finalLineQueued;
     private boolean writing;
     private boolean ended;
     private long progressNanos = System.nanoTime();
 
     /** The longest silence that the node expects, according to the last keepalive line. */
-    private Duration announcedSilence = PING_INTERVAL;
+    private Duration announcedSilence;
 
     /**
      * Opens a watch stream to a node.
@@ -74,6 +71,7 @@ public final class NetmapStream {
             NetmapUpdate.WatchPosition position,
             Instant expires,
             int caGeneration,
+            Timing timing,
             RestResponse.StreamOutput output,
             Executor writers,
             LongConsumer onUpdateSent,
@@ -83,7 +81,10 @@ public final class NetmapStream {
         this.expires = expires;
         this.caGeneration = caGeneration;
         this.output = output;
-        prober = new NetmapStreamKeepalive(output::probe);
+        this.timing = timing;
+        announcedSilence = timing.keepaliveInterval();
+        current = StandardCharsets.UTF_8.encode(Json.mapper().writeValueAsString(Map.of("timing", timing)) + "\n");
+        prober = new NetmapStreamKeepalive(timing, output::probe);
         this.writers = writers;
         this.onUpdateSent = onUpdateSent;
         this.onEnd = onEnd;
@@ -142,17 +143,10 @@ public final class NetmapStream {
         return lastUpdate;
     }
 
-    /**
-     * Sends the stream's first message. This is the pending update, or a keepalive if the node is up to date. Without
-     * it, the node would receive nothing until the next change or ping and assume that this manager is down.
-     */
-    public void start(Revision revision) {
+    /** Sends the stream's first line, the timing, unless an update has already caused that. */
+    public void start() {
         synchronized (this) {
-            if (ended || started) {
-                return;
-            }
-            initialLine = ByteBuffer.wrap(keepaliveLine(revision, PING_INTERVAL));
-            if (!tryStartWriting()) {
+            if (ended || !tryStartWriting()) {
                 return;
             }
         }
@@ -204,22 +198,16 @@ public final class NetmapStream {
      *
      * @param onAlive receives the age of a probe once the node has answered it
      */
-    public void keepAlive(Revision revision, long now, Consumer<Duration> onAlive) {
+    public void keepAlive(long now, Consumer<Duration> onAlive) {
         boolean probing = prober.tick(now, onAlive);
-        Duration silence = prober.maxSilence(now);
+        KeepaliveMode mode = prober.mode(now);
         synchronized (this) {
             if (writing || (!probing && now - progressNanos < announcedSilence.toNanos())) {
                 return;
             }
-            announcedSilence = silence;
+            announcedSilence = mode.interval(timing);
         }
-        offer(keepaliveLine(revision, silence));
-    }
-
-    /** Returns a keepalive line. If the next line may take longer than by default, it states the seconds until then. */
-    private static byte[] keepaliveLine(Revision revision, Duration silence) {
-        String next = silence.equals(PING_INTERVAL) ? "" : ",\"next\":" + silence.toSeconds();
-        return ("{\"ping\":" + revision.number() + next + "}\n").getBytes(StandardCharsets.US_ASCII);
+        offer((mode.line() + "\n").getBytes(StandardCharsets.US_ASCII));
     }
 
     /** Returns whether a write has made no progress for the given time. */
@@ -260,11 +248,10 @@ public final class NetmapStream {
                     return current;
                 }
                 update = pendingUpdate;
-                current = pendingLine == null && update == null ? initialLine : pendingLine;
+                current = pendingLine;
                 pendingLine = null;
                 if (current != null || update == null) {
                     writing = current != null;
-                    clearInitialLine();
                     return current;
                 }
             }
@@ -282,17 +269,10 @@ public final class NetmapStream {
                     sendingSinceNanos = pendingSinceNanos;
                     pendingSinceNanos = null;
                     current = ByteBuffer.wrap(encoded.bytes()).asReadOnlyBuffer();
-                    clearInitialLine();
                     return current;
                 }
             }
         }
-    }
-
-    // The caller must hold the lock.
-    private void clearInitialLine() {
-        started |= current != null;
-        initialLine = null;
     }
 
     private void onWritten(boolean last) {
@@ -340,7 +320,6 @@ public final class NetmapStream {
             ended = true;
             pendingUpdate = null;
             pendingLine = null;
-            initialLine = null;
             current = null;
         }
         onEnd.accept(this);

@@ -1,6 +1,7 @@
 package io.wgfabric.manager.internal.rest.watch;
 
 import io.wgfabric.protocol.internal.Timing;
+import io.wgfabric.protocol.internal.wire.KeepaliveMode;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -9,33 +10,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends liveness probes to a node while its watch stream is idle. This lets the node send fewer heartbeats. The node's
- * HTTP library acknowledges probes, not its agent. Probing therefore stops unless heartbeats keep requesting it, so a
+ * HTTP library acknowledges probes, not its agent. Probing therefore stops unless heartbeats keep arriving, so a
  * node whose agent hangs goes offline. Times are monotonic nanoseconds. Thread-safe.
  */
 public final class NetmapStreamKeepalive {
-    /** How long a node's request for keepalive probes stays valid. Allows for one late heartbeat. */
-    static final Duration LEASE = Timing.IDLE_HEARTBEAT_INTERVAL.plus(Timing.HEARTBEAT_INTERVAL);
-
-    /** How often a node is probed. The stream is silent between probes. */
-    public enum Mode {
-        /** For a node with an active tunnel. */
-        ACTIVE(Timing.PROBE_INTERVAL),
-        /** For a node without an active tunnel, whose failure affects no traffic. */
-        IDLE(Timing.IDLE_PROBE_INTERVAL);
-
-        private final Duration probeInterval;
-
-        Mode(Duration probeInterval) {
-            this.probeInterval = probeInterval;
-        }
-    }
-
+    private final Timing timing;
     private final Supplier<BooleanSupplier> sendProbe;
 
-    /** The time of the node's last request for keepalive pings. Null before the first. */
+    /** The time of the node's last heartbeat that renewed the lease. Null before the first. */
     private @Nullable Long requestedAt;
 
-    private Mode requestedMode = Mode.ACTIVE;
+    private KeepaliveMode requestedMode = KeepaliveMode.ACTIVE;
 
     /** When the node first asked for {@link #requestedMode}. */
     private long modeRequestedAt;
@@ -47,37 +32,37 @@ public final class NetmapStreamKeepalive {
 
     private @Nullable Long lastAckedSentAt;
 
-    NetmapStreamKeepalive(Supplier<BooleanSupplier> sendProbe) {
+    NetmapStreamKeepalive(Timing timing, Supplier<BooleanSupplier> sendProbe) {
+        this.timing = timing;
         this.sendProbe = sendProbe;
     }
 
     /**
-     * Starts or continues probing for one {@link #LEASE}. Returns whether the node may lower its heartbeat rate, which
+     * Starts or continues probing for one {@link Timing#probeLease}. Returns whether the node may lower its heartbeat rate, which
      * requires that it has answered a recent probe. Nothing ends a lease early, because heartbeats can arrive out of
      * order: a copy for a second manager may reach this one under another address.
      */
-    public synchronized boolean renewLease(Mode requested, long now) {
+    public synchronized boolean renewLease(KeepaliveMode requested, long now) {
         boolean answered = lastAckedSentAt != null
-                && now - lastAckedSentAt < 2 * mode(now).probeInterval.toNanos();
+                && now - lastAckedSentAt < 2 * mode(now).interval(timing).toNanos();
         modeRequestedAt = requested == requestedMode ? modeRequestedAt : now;
         requestedMode = requested;
         requestedAt = now;
         return answered;
     }
 
-    /** Returns the longest time that the stream may stay without a line. */
-    synchronized Duration maxSilence(long now) {
-        return isRequested(now) ? mode(now).probeInterval : NetmapStream.PING_INTERVAL;
-    }
-
-    /** The idle mode starts one regular probe interval late, so that the other managers first learn of it. */
-    private Mode mode(long now) {
-        boolean tooEarly = requestedMode == Mode.IDLE && now - modeRequestedAt < Mode.ACTIVE.probeInterval.toNanos();
-        return tooEarly ? Mode.ACTIVE : requestedMode;
+    /** Returns the current mode. The idle mode starts one probe late, so that the other managers first learn of it. */
+    synchronized KeepaliveMode mode(long now) {
+        if (!isRequested(now)) {
+            return KeepaliveMode.BASIC;
+        }
+        boolean tooEarly = requestedMode == KeepaliveMode.IDLE
+                && now - modeRequestedAt < timing.activeProbeInterval().toNanos();
+        return tooEarly ? KeepaliveMode.ACTIVE : requestedMode;
     }
 
     private boolean isRequested(long now) {
-        return requestedAt != null && now - requestedAt < LEASE.toNanos();
+        return requestedAt != null && now - requestedAt < timing.probeLease().toNanos();
     }
 
     /**
@@ -103,7 +88,7 @@ public final class NetmapStreamKeepalive {
             onAlive.accept(Duration.ofNanos(now - sentAt));
         }
         // All streams are probed in the same tick, so that the manager wakes and gossips once for all of them.
-        long interval = mode(now).probeInterval.toNanos();
+        long interval = mode(now).interval(timing).toNanos();
         return sentAt == null || Math.floorDiv(now, interval) != Math.floorDiv(sentAt, interval);
     }
 

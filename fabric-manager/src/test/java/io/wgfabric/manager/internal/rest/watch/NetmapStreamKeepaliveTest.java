@@ -4,7 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.manager.internal.rest.watch.NetmapStreamKeepalive.Mode;
+import io.wgfabric.protocol.internal.Timing;
+import io.wgfabric.protocol.internal.wire.KeepaliveMode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,7 +21,7 @@ class NetmapStreamKeepaliveTest {
     /** The times, in seconds, at which the node was confirmed alive. */
     private final List<Long> aliveAtSeconds = new ArrayList<>();
 
-    private final NetmapStreamKeepalive prober = new NetmapStreamKeepalive(() -> {
+    private final NetmapStreamKeepalive prober = new NetmapStreamKeepalive(Timing.DEFAULT, () -> {
         sent++;
         return () -> responsive;
     });
@@ -40,36 +41,39 @@ class NetmapStreamKeepaliveTest {
 
     @Test
     void acknowledgedProbeAllowsIdleAndProvesLivenessAtSendTime() {
-        assertFalse(prober.renewLease(Mode.ACTIVE, now));
+        assertFalse(prober.renewLease(KeepaliveMode.ACTIVE, now));
         advanceSeconds(12);
-        assertTrue(prober.renewLease(Mode.ACTIVE, now));
+        assertTrue(prober.renewLease(KeepaliveMode.ACTIVE, now));
         assertEquals(List.of(0L, 5L, 10L), aliveAtSeconds);
     }
 
     @Test
     void idleNodeIsProbedLessOftenUntilItHasTraffic() {
-        assertFalse(prober.renewLease(Mode.IDLE, now));
-        assertEquals(Duration.ofSeconds(5), prober.maxSilence(now), "idle mode must wait for a gossip round");
+        assertFalse(prober.renewLease(KeepaliveMode.IDLE, now));
+        assertEquals(
+                Duration.ofSeconds(5),
+                prober.mode(now).interval(Timing.DEFAULT),
+                "idle mode must wait for a gossip round");
         advanceSeconds(23);
-        assertEquals(Duration.ofSeconds(8), prober.maxSilence(now));
-        assertTrue(prober.renewLease(Mode.ACTIVE, now));
+        assertEquals(Duration.ofSeconds(8), prober.mode(now).interval(Timing.DEFAULT));
+        assertTrue(prober.renewLease(KeepaliveMode.ACTIVE, now));
         advanceSeconds(9);
         assertEquals(List.of(0L, 8L, 16L, 23L, 25L, 30L), aliveAtSeconds);
     }
 
     @Test
     void unacknowledgedProbeDoesNotProveLiveness() {
-        assertFalse(prober.renewLease(Mode.ACTIVE, now));
+        assertFalse(prober.renewLease(KeepaliveMode.ACTIVE, now));
         advanceSeconds(2);
         responsive = false;
         advanceSeconds(10);
-        assertFalse(prober.renewLease(Mode.ACTIVE, now));
+        assertFalse(prober.renewLease(KeepaliveMode.ACTIVE, now));
         assertEquals(List.of(0L), aliveAtSeconds);
     }
 
     @Test
     void stopsProbingWhenHeartbeatsStop() {
-        assertFalse(prober.renewLease(Mode.ACTIVE, now));
+        assertFalse(prober.renewLease(KeepaliveMode.ACTIVE, now));
         advanceSeconds(Duration.ofMinutes(5).toSeconds());
         assertEquals(100, aliveAtSeconds.get(aliveAtSeconds.size() - 1));
     }

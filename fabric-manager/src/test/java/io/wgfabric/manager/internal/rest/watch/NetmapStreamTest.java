@@ -12,12 +12,14 @@ import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.manager.http.RestResponse;
 import io.wgfabric.manager.internal.rest.NetmapUpdateSender;
-import io.wgfabric.manager.internal.rest.watch.NetmapStreamKeepalive.Mode;
+import io.wgfabric.protocol.internal.Timing;
+import io.wgfabric.protocol.internal.client.NetmapStreamClient;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.NetmapSigner;
 import io.wgfabric.protocol.internal.netmap.PublishedNetmap;
+import io.wgfabric.protocol.internal.wire.KeepaliveMode;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.KeyPair;
@@ -28,6 +30,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -63,7 +66,20 @@ class NetmapStreamTest {
         return new NetmapUpdate.WatchPosition(new StateVersion(1, new Revision(revision)), SIGNER.id());
     }
 
+    /** Returns a stream whose client has read the first line. */
     private NetmapStream newStream(NetmapUpdate.WatchPosition position) {
+        NetmapStream stream = unstartedStream(position);
+        stream.start();
+        drain();
+        assertIsTiming(received.remove(received.size() - 1));
+        return stream;
+    }
+
+    private static void assertIsTiming(String line) {
+        assertEquals(Optional.of(Timing.DEFAULT), NetmapStreamClient.parseTiming(line));
+    }
+
+    private NetmapStream unstartedStream(NetmapUpdate.WatchPosition position) {
         RestResponse.StreamOutput output = new RestResponse.StreamOutput() {
             @Override
             public void write(ByteBuffer bytes, boolean last, Consumer<@Nullable Throwable> callback) {
@@ -77,7 +93,15 @@ class NetmapStreamTest {
             }
         };
         return new NetmapStream(
-                NodeId.of(1), position, Instant.MAX, 1, output, Runnable::run, nanos -> timedUpdates++, closed -> {});
+                NodeId.of(1),
+                position,
+                Instant.MAX,
+                1,
+                Timing.DEFAULT,
+                output,
+                Runnable::run,
+                nanos -> timedUpdates++,
+                closed -> {});
     }
 
     private void receive(ByteBuffer bytes) {
@@ -165,26 +189,15 @@ class NetmapStreamTest {
     }
 
     @Test
-    void idleStreamStartsWithPing() {
-        NetmapStream stream = newStream(position(2));
+    void timingIsSentOnceAndPrecedesPendingUpdate() {
+        NetmapStream stream = unstartedStream(position(1));
         stream.publish(new NetmapUpdate(history(1).get(1)));
-        assertEquals(List.of(), received);
-
-        stream.start(new Revision(1));
-        stream.start(new Revision(2));
+        stream.start();
         drain();
-
-        assertEquals(List.of("{\"ping\":1}"), received);
-    }
-
-    @Test
-    void pendingUpdateReplacesInitialPing() {
-        NetmapStream stream = newStream(position(1));
-        stream.publish(new NetmapUpdate(history(1).get(1)));
-        stream.start(new Revision(1));
-        drain();
-        assertEquals(1, received.size());
-        assertTrue(received.get(0).startsWith("{\"signature\""));
+        stream.start();
+        assertEquals(2, received.size());
+        assertIsTiming(received.get(0));
+        assertTrue(received.get(1).startsWith("{\"signature\""));
     }
 
     @Test
@@ -220,45 +233,45 @@ class NetmapStreamTest {
     }
 
     /** Runs the keepalive timer as if the stream had been silent for this long. */
-    private static void keepAlive(NetmapStream stream, long revision, int silentSeconds) {
-        stream.keepAlive(new Revision(revision), System.nanoTime() + silentSeconds * 1_000_000_000L, age -> {});
+    private static void keepAlive(NetmapStream stream, int silentSeconds) {
+        stream.keepAlive(System.nanoTime() + silentSeconds * 1_000_000_000L, age -> {});
     }
 
     @Test
     void onlyAProbedNodeIsToldOfLongerSilence() {
-        keepAlive(newStream(position(1)), 1, 5);
+        keepAlive(newStream(position(1)), 5);
         drain();
-        for (Mode mode : Mode.values()) {
+        for (KeepaliveMode mode : List.of(KeepaliveMode.ACTIVE, KeepaliveMode.IDLE)) {
             NetmapStream stream = newStream(position(1));
             assertFalse(stream.prober().renewLease(mode, System.nanoTime()));
-            keepAlive(stream, 1, 5);
+            keepAlive(stream, 5);
             drain();
         }
-        assertEquals(List.of("{\"ping\":1}", "{\"ping\":1,\"next\":5}", "{\"ping\":1,\"next\":8}"), received);
+        assertEquals(List.of("{\"ping\":\"basic\"}", "{\"ping\":\"active\"}", "{\"ping\":\"idle\"}"), received);
     }
 
     @Test
     void streamStopsBeingQuietWhenTheLeaseExpires() {
         NetmapStream stream = newStream(position(1));
-        assertFalse(stream.prober().renewLease(Mode.ACTIVE, System.nanoTime()));
-        keepAlive(stream, 1, 0);
+        assertFalse(stream.prober().renewLease(KeepaliveMode.ACTIVE, System.nanoTime()));
+        keepAlive(stream, 0);
         drain();
-        keepAlive(stream, 2, Math.toIntExact(NetmapStreamKeepalive.LEASE.toSeconds()));
+        keepAlive(stream, Math.toIntExact(Timing.DEFAULT.probeLease().toSeconds()));
         drain();
-        keepAlive(stream, 3, Math.toIntExact(NetmapStreamKeepalive.LEASE.toSeconds()) + 2);
-        assertEquals(List.of("{\"ping\":1,\"next\":5}", "{\"ping\":2}", "{\"ping\":3}"), received);
+        keepAlive(stream, Math.toIntExact(Timing.DEFAULT.probeLease().toSeconds()) + 2);
+        assertEquals(List.of("{\"ping\":\"active\"}", "{\"ping\":\"basic\"}", "{\"ping\":\"basic\"}"), received);
     }
 
     @Test
     void pingDoesNotDelayNetmapUpdate() {
         List<PublishedNetmap> history = history(1);
         NetmapStream stream = newStream(position(1));
-        keepAlive(stream, 1, 3);
+        keepAlive(stream, 3);
         stream.publish(new NetmapUpdate(history.get(1)));
-        keepAlive(stream, 2, 3);
+        keepAlive(stream, 3);
         drain();
         assertEquals(2, received.size(), "no ping should be sent while an update is pending: " + received);
-        assertEquals("{\"ping\":1}", received.get(0));
+        assertEquals("{\"ping\":\"basic\"}", received.get(0));
         assertEquals(1, timedUpdates, "pings must not count toward update latency");
     }
 
