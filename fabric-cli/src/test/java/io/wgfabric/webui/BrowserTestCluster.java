@@ -120,12 +120,11 @@ final class BrowserTestCluster implements AutoCloseable {
     }
 
     /** Creates an operator and returns its credential file. */
-    Path createOperator(OperatorRole access) throws IOException {
+    Path createOperator(OperatorRole role) throws IOException {
         OperatorCredential credential = OperatorCredential.generate();
-        submit(new Command.CreateOperator(
-                new Operator(credential.id(), access.text() + "-1", access, credential.hash())));
+        submit(new Command.CreateOperator(new Operator(credential.id(), role.text() + "-1", role, credential.hash())));
         return Files.writeString(
-                root.resolve(access.text() + ".json"),
+                root.resolve(role.text() + ".json"),
                 Json.mapper().writeValueAsString(Map.of("credential", credential.reveal())));
     }
 

@@ -308,7 +308,7 @@ class EmbeddedFabricTest {
     @Test
     void offlineEphemeralNodeIsReplacedOnlyByJoinThatIsAdmitted() {
         NodeJoinService admission = new NodeJoinService(
-                (FabricStateReplica) fabric.fabric(),
+                fabric.fabric(),
                 fabric.keyring(),
                 fabric.netmaps(),
                 new RejectedRequestAuditor(),

@@ -96,7 +96,7 @@ final class StatusReporter {
 
     private final IdleHeartbeatSuppressor suppressor;
 
-    private HeartbeatResponse.@Nullable MonitoringAssignment duty;
+    private HeartbeatResponse.@Nullable MonitoringAssignment monitoring;
 
     private boolean warnedUnreachable;
     private boolean warnedTooOld;
@@ -295,7 +295,7 @@ final class StatusReporter {
         } catch (RuntimeException | IOException e) {
             LOGGER.log(Level.WARNING, "Heartbeat failed unexpectedly", e);
         }
-        if (duty != null && !receiver.isQuarantined()) {
+        if (monitoring != null && !receiver.isQuarantined()) {
             scheduleHeartbeat(receiver.timing().failoverHeartbeatInterval());
         }
     }
@@ -348,7 +348,7 @@ final class StatusReporter {
     /** Returns whether this node may skip heartbeats. */
     private boolean canIdle() {
         Netmap.Member self = receiver.self();
-        return self != null && duty == null && !gateway.isMissingKeys();
+        return self != null && monitoring == null && !gateway.isMissingKeys();
     }
 
     /** Builds a heartbeat without the traffic counters and tunnel reports. Used to detect status changes. */
@@ -385,10 +385,10 @@ final class StatusReporter {
                                 ? null
                                 : reason.substring(0, Math.min(reason.length(), Heartbeat.MAX_REASON_LENGTH)))
                 .forwarding(
-                        duty == null
+                        monitoring == null
                                 ? null
                                 : new Heartbeat.ForwardingReport(
-                                        SubnetReachabilityChecker.unreachable(duty.subnets()), gateway.report()))
+                                        SubnetReachabilityChecker.unreachable(monitoring.subnets()), gateway.report()))
                 .exitSubnets(filter.exitSubnets().stream()
                         .limit(Heartbeat.MAX_EXIT_SUBNETS)
                         .toList())
@@ -410,8 +410,8 @@ final class StatusReporter {
 
     private HeartbeatResponse handleResponse(String body) {
         HeartbeatResponse response = Json.readTolerant(body.getBytes(StandardCharsets.UTF_8), HeartbeatResponse.class);
-        duty = response.monitoring();
-        gateway.setDialTargets(duty == null ? List.of() : duty.devicesToContact());
+        monitoring = response.monitoring();
+        gateway.setDialTargets(monitoring == null ? List.of() : monitoring.devicesToContact());
         return response;
     }
 }

@@ -9,9 +9,9 @@ public enum OperatorRole implements TextEnum {
     ADMIN;
 
     public static OperatorRole parse(String text) {
-        for (OperatorRole access : values()) {
-            if (access.text().equals(text)) {
-                return access;
+        for (OperatorRole role : values()) {
+            if (role.text().equals(text)) {
+                return role;
             }
         }
         throw new IllegalArgumentException("invalid operator role: must be 'viewer', 'operator' or 'admin'");

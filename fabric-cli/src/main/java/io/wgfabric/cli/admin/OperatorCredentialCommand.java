@@ -67,7 +67,7 @@ public final class OperatorCredentialCommand {
                 paramLabel = "ROLE",
                 converter = RoleConverter.class,
                 description = "Role: viewer, operator or admin.")
-        private OperatorRole access = OperatorRole.VIEWER;
+        private OperatorRole role = OperatorRole.VIEWER;
 
         @Option(
                 names = "--out",
@@ -80,7 +80,7 @@ public final class OperatorCredentialCommand {
             if (outputFile != null && Files.exists(outputFile)) {
                 throw new IOException(outputFile + " already exists; choose another file");
             }
-            CreatedOperatorCredential created = create(client.api(), name, access, outputFile);
+            CreatedOperatorCredential created = create(client.api(), name, role, outputFile);
             ObjectNode output = JsonNodeFactory.instance.objectNode();
             output.put("id", created.id().text()).put("name", created.name()).put("role", created.role());
             String instructions;
@@ -104,8 +104,8 @@ public final class OperatorCredentialCommand {
      * write fails.
      */
     static CreatedOperatorCredential create(
-            RestFabricClient client, String name, OperatorRole access, @Nullable Path outputFile) throws IOException {
-        CreatedOperatorCredential created = client.createOperator(name, access).value();
+            RestFabricClient client, String name, OperatorRole role, @Nullable Path outputFile) throws IOException {
+        CreatedOperatorCredential created = client.createOperator(name, role).value();
         try {
             if (outputFile != null) {
                 AtomicFiles.write(outputFile, created.file().getBytes(StandardCharsets.UTF_8));

@@ -116,8 +116,10 @@ public final class SyncSecretsCommand implements Callable<Integer> {
                     (reconciler, secret) -> reconciler.reconcilePeerToken(secret, request));
         }
         credentials.forEach((role, name) -> {
-            OperatorRole access = OperatorRole.parse(role);
-            tasks.put(kubernetes.secret(name), (reconciler, secret) -> reconciler.reconcileCredential(secret, access));
+            OperatorRole operatorRole = OperatorRole.parse(role);
+            tasks.put(
+                    kubernetes.secret(name),
+                    (reconciler, secret) -> reconciler.reconcileCredential(secret, operatorRole));
         });
         return tasks;
     }

@@ -135,7 +135,7 @@ final class ServerImporter {
                 .filter(route -> route.length() == 0 || isLocal(node) || !hasLocalGateway)
                 .toList();
         List<Prefix> advertisement = advertisement(node, needed);
-        if (!isLocal(node) && !offered(node).containsAll(advertisement)) {
+        if (!isLocal(node) && !advertisedRoutes(node).containsAll(advertisement)) {
             throw new IOException("gateway " + node.name()
                     + " cannot forward the clients' traffic yet; run 'fabric peer advertise-routes "
                     + join(advertisement)
@@ -263,7 +263,7 @@ final class ServerImporter {
 
     /** Returns what a gateway must advertise. A peer offers to be a hub by advertising a pool. */
     private List<Prefix> advertisement(NodeInfo node, Collection<Prefix> needed) {
-        Set<Prefix> advertised = new LinkedHashSet<>(offered(node));
+        Set<Prefix> advertised = new LinkedHashSet<>(advertisedRoutes(node));
         advertised.addAll(needed);
         List<Prefix> pools = pools(api);
         if (node.services() == null && Collections.disjoint(advertised, pools)) {
@@ -306,7 +306,7 @@ final class ServerImporter {
                 .toList();
     }
 
-    private static List<Prefix> offered(NodeInfo node) {
+    private static List<Prefix> advertisedRoutes(NodeInfo node) {
         return Objects.requireNonNullElse(node.routing().advertisedRoutes(), List.of());
     }
 

@@ -13,7 +13,7 @@ import * as tokens from "./tokens.js";
 import * as addresses from "./addresses.js";
 import * as access from "./access.js";
 import * as routes from "./routes.js";
-import * as names from "./names.js";
+import * as dns from "./dns.js";
 import * as operators from "./operators.js";
 import * as settings from "./settings.js";
 import * as audit from "./audit.js";
@@ -23,7 +23,7 @@ import * as metrics from "./metrics.js";
 const NAVIGATION = [
   [null, { overview }],
   ["Connect", { nodes, devices, tokens }],
-  ["Network", { routes, names, addresses }],
+  ["Network", { routes, dns, addresses }],
   ["Access control", { access, operators }],
   ["Monitor", { mesh, metrics, audit }],
   [null, { settings }],

@@ -143,7 +143,7 @@ public record IdentityProvider(
     }
 
     /** Returns the highest role granted to any of the groups, or empty if none of them has a role. */
-    public Optional<OperatorRole> accessLevelFor(Collection<String> groups) {
+    public Optional<OperatorRole> roleFor(Collection<String> groups) {
         return groups.stream().map(roles::get).filter(Objects::nonNull).max(Comparator.naturalOrder());
     }
 }

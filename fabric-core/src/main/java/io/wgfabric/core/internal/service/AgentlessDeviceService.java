@@ -247,17 +247,17 @@ public final class AgentlessDeviceService {
                     InternalCommand.ImportServer command = importCommand(view, request, server);
                     List<Map.Entry<Actor, Command>> commands = new ArrayList<>();
                     for (Node gateway : selectGateways(view, server.gateways())) {
-                        Set<Prefix> offered = new TreeSet<>(gateway.routing().advertised());
-                        offered.addAll(command.routes());
+                        Set<Prefix> advertised = new TreeSet<>(gateway.routing().advertised());
+                        advertised.addAll(command.routes());
                         if (!gateway.isManager()) {
-                            offered.add(view.cluster().orElseThrow().pools().get(0));
+                            advertised.add(view.cluster().orElseThrow().pools().get(0));
                         }
                         Actor node = new Actor(
                                 gateway.isManager() ? Actor.Kind.MANAGER : Actor.Kind.PEER,
                                 gateway.id().text(),
                                 "");
                         commands.add(Map.entry(
-                                node, new InternalCommand.AdvertiseRoutes(gateway.id(), List.copyOf(offered))));
+                                node, new InternalCommand.AdvertiseRoutes(gateway.id(), List.copyOf(advertised))));
                     }
                     commands.add(Map.entry(actor, command));
                     FabricStateView result = fabric.preview(commands);

@@ -32,15 +32,15 @@ final class PermissionChecker {
     /**
      * Describes which callers may submit a command. Also names the command's target.
      *
-     * @param access the minimum role of an operator; managers have {@link OperatorRole#OPERATOR}
-     * @param managers whether managers are allowed regardless of {@code access}
+     * @param role the minimum role of an operator; managers have {@link OperatorRole#OPERATOR}
+     * @param managers whether managers are allowed regardless of {@code role}
      */
     record PermissionRequirement(
             Object subject,
             @Nullable NodeId self,
             boolean operators,
             boolean tokens,
-            OperatorRole access,
+            OperatorRole role,
             boolean managers,
             boolean systemOnly) {
         PermissionRequirement(Object subject, @Nullable NodeId self, boolean operators, boolean tokens) {
@@ -68,7 +68,7 @@ final class PermissionChecker {
         }
 
         PermissionRequirement allowingManagers() {
-            return new PermissionRequirement(subject, self, operators, tokens, access, true, systemOnly);
+            return new PermissionRequirement(subject, self, operators, tokens, role, true, systemOnly);
         }
 
         PermissionRequirement requiringAdmin() {
@@ -122,8 +122,8 @@ final class PermissionChecker {
         return switch (actor.kind()) {
             case SYSTEM -> true;
             case APPLICATION -> !requirement.systemOnly();
-            case OPERATOR -> requirement.operators() && isOperator(tx, actor.id(), requirement.access());
-            case USER -> requirement.operators() && isUser(tx, actor.user(), requirement.access());
+            case OPERATOR -> requirement.operators() && isOperator(tx, actor.id(), requirement.role());
+            case USER -> requirement.operators() && isUser(tx, actor.user(), requirement.role());
             case MANAGER -> isSelf(actor, requirement) || (requirement.managers() && isActiveManager(tx, actor.id()));
             case PEER -> isSelf(actor, requirement);
             case TOKEN -> requirement.tokens();

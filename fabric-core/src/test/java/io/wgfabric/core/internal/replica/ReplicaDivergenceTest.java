@@ -233,7 +233,7 @@ class ReplicaDivergenceTest {
     }
 
     private FabricStateReplica replica(String id) {
-        return (FabricStateReplica) Objects.requireNonNull(fabrics.get(id)).fabric();
+        return Objects.requireNonNull(fabrics.get(id)).fabric();
     }
 
     private FabricState state(String id) {

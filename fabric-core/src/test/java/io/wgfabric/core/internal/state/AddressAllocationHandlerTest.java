@@ -149,9 +149,9 @@ class AddressAllocationHandlerTest {
 
     @ParameterizedTest
     @EnumSource(OperatorRole.class)
-    void poolsRequireAdminAndReservationsRequireOperator(OperatorRole access) {
+    void poolsRequireAdminAndReservationsRequireOperator(OperatorRole role) {
         machine.state = ClusterStateFixtures.with(
-                machine.state, new Operator(OperatorId.of(9), "other", access, Bytes.of(new byte[32])));
+                machine.state, new Operator(OperatorId.of(9), "other", role, Bytes.of(new byte[32])));
         Actor actor = new Actor(Actor.Kind.OPERATOR, OperatorId.of(9).text(), "");
 
         boolean added = machine.apply(actor, new Command.AddPool(Prefix.parse("10.9.0.0/24")))
@@ -162,9 +162,9 @@ class AddressAllocationHandlerTest {
         boolean released = machine.apply(actor, new Command.ReleaseAddress(Address.parse("10.0.0.9")))
                 instanceof CommandOutcome.Accepted;
 
-        assertEquals(access == OperatorRole.ADMIN, added);
-        assertEquals(access != OperatorRole.VIEWER, reserved);
-        assertEquals(access != OperatorRole.VIEWER, released);
+        assertEquals(role == OperatorRole.ADMIN, added);
+        assertEquals(role != OperatorRole.VIEWER, reserved);
+        assertEquals(role != OperatorRole.VIEWER, released);
     }
 
     @Test

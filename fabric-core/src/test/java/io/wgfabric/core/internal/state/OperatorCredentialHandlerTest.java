@@ -28,16 +28,16 @@ class OperatorCredentialHandlerTest {
         return new Actor(Actor.Kind.OPERATOR, OperatorId.of(id).text(), "");
     }
 
-    private static Command.CreateOperator create(long id, String name, OperatorRole access) {
-        return new Command.CreateOperator(new Operator(OperatorId.of(id), name, access, Bytes.of(new byte[32])));
+    private static Command.CreateOperator create(long id, String name, OperatorRole role) {
+        return new Command.CreateOperator(new Operator(OperatorId.of(id), name, role, Bytes.of(new byte[32])));
     }
 
     private static Command.RevokeOperator revoke(long id) {
         return new Command.RevokeOperator(OperatorId.of(id));
     }
 
-    private static Actor user(OperatorRole access, String name) {
-        return Actor.user(new Actor.User(GoldenFileFixtures.PROVIDER.issuer(), name, name, access), "");
+    private static Actor user(OperatorRole role, String name) {
+        return Actor.user(new Actor.User(GoldenFileFixtures.PROVIDER.issuer(), name, name, role), "");
     }
 
     @Test
@@ -66,8 +66,8 @@ class OperatorCredentialHandlerTest {
 
     @ParameterizedTest
     @EnumSource(names = {"VIEWER", "OPERATOR"})
-    void onlyAdminCanManageOperators(OperatorRole access) {
-        machine.commit(operator(1), create(2, "second", access));
+    void onlyAdminCanManageOperators(OperatorRole role) {
+        machine.commit(operator(1), create(2, "second", role));
 
         machine.assertRejects(Reason.NOT_ALLOWED, operator(2), create(3, "third", OperatorRole.VIEWER));
         machine.assertRejects(Reason.NOT_ALLOWED, operator(2), revoke(1));

@@ -132,10 +132,10 @@ final class PendingRequests {
     }
 
     private synchronized Request admit(Request request, Duration timeout) {
-        ReplicatedLogException refusal = refusal(request);
-        if (refusal != null) {
+        ReplicatedLogException rejection = rejection(request);
+        if (rejection != null) {
             request.done = true;
-            request.result.completeExceptionally(refusal);
+            request.result.completeExceptionally(rejection);
         } else {
             pending.add(request);
             pendingBytes += request.bytes;
@@ -145,7 +145,7 @@ final class PendingRequests {
         return request;
     }
 
-    private @Nullable ReplicatedLogException refusal(Request request) {
+    private @Nullable ReplicatedLogException rejection(Request request) {
         if (stopReason != null) {
             return new ReplicatedLogException(Outcome.NOT_APPLIED, stopReason);
         }

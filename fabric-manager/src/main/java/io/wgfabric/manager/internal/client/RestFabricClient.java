@@ -406,10 +406,10 @@ public final class RestFabricClient implements FabricClient {
      * Creates a credential for calling the REST API. The secret is generated locally, and the managers receive only its
      * hash. Admins only.
      */
-    public ManagerResponse<CreatedOperatorCredential> createOperator(String name, OperatorRole access) {
+    public ManagerResponse<CreatedOperatorCredential> createOperator(String name, OperatorRole role) {
         OperatorCredential credential = OperatorCredential.generate();
         CreateOperatorRequest request =
-                new CreateOperatorRequest(credential.id(), name, access.text(), credential.hash());
+                new CreateOperatorRequest(credential.id(), name, role.text(), credential.hash());
         return request("POST", "/v1/operators", request, JsonNode.class)
                 .select(
                         body -> body,

@@ -127,7 +127,7 @@ final class NodeResource {
 
     void heartbeat(RestExchange exchange) {
 
-        HeartbeatResponse.MonitoringAssignment duty = null;
+        HeartbeatResponse.MonitoringAssignment monitoring = null;
         boolean probed = false;
 
         if (exchange.caller() instanceof ApiCallerIdentity.Member member) {
@@ -135,11 +135,11 @@ final class NodeResource {
 
             Heartbeat heartbeat = exchange.parseBody(Heartbeat.class);
             requireSupportedAgent(member, heartbeat);
-            duty = new RouteFailoverPlanner(context.fabric().view(), context.presence())
+            monitoring = new RouteFailoverPlanner(context.fabric().view(), context.presence())
                     .monitoringFor(member.node(), !support.isLeaderless());
             Heartbeat.ForwardingReport carrying = heartbeat.forwarding();
             boolean reportTrusted = carrying == null
-                    || (duty != null
+                    || (monitoring != null
                             && (member.node().isGateway() || carrying.devices().isEmpty()));
             String source = member.actor().remoteAddress();
             context.presence()
@@ -164,7 +164,7 @@ final class NodeResource {
                     .connection()
                     .keepOpenFor(context.presence().timing().idleHeartbeatInterval());
         }
-        exchange.sendJson(200, new HeartbeatResponse(duty, probed));
+        exchange.sendJson(200, new HeartbeatResponse(monitoring, probed));
     }
 
     /**

@@ -75,7 +75,7 @@ final class StatusResource {
     void status(RestExchange exchange) {
         boolean exact = exchange.booleanParam("digest")
                 && exchange.caller() instanceof ApiCallerIdentity.ApiUser user
-                && user.access() == OperatorRole.ADMIN;
+                && user.role() == OperatorRole.ADMIN;
         support.respondToRead(
                 exchange, support.readForCaller(exchange), read -> toResponse(read, exact, exchange.caller()));
     }

@@ -55,7 +55,7 @@ final class WebUiAssets {
             "access.js",
             "issues.js",
             "routes.js",
-            "names.js",
+            "dns.js",
             "operators.js",
             "settings.js",
             "audit.js",

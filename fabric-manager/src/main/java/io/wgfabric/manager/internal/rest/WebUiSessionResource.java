@@ -121,7 +121,7 @@ final class WebUiSessionResource {
                         ? operatorUser.operator().id()
                         : null,
                 user.name(),
-                user.access().text(),
+                user.role().text(),
                 secret == null ? null : sessions.expiresAt(secret).orElse(null));
     }
 

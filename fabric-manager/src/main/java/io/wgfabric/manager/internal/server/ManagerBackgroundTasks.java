@@ -127,14 +127,14 @@ final class ManagerBackgroundTasks implements AutoCloseable {
     void start() {
         FabricStateReplica fabric = context.fabric();
         NodePresenceTracker presence = context.presence();
-        RejectedRequestAuditor refusals = context.rejections();
+        RejectedRequestAuditor rejections = context.rejections();
         executor.execute(this::runControlLoop);
         schedule(
                 FLUSH_INTERVAL,
                 () -> presence.retain(id -> fabric.view().node(id).isPresent()),
                 () -> context.drift().retain(id -> fabric.view().node(id).isPresent()),
                 () -> context.netmaps().retain(fabric.view()),
-                () -> refusals.flush(fabric, context.self().text()));
+                () -> rejections.flush(fabric, context.self().text()));
         schedule(CHECK_INTERVAL, this::checkMembership);
         schedule(
                 CHECK_INTERVAL,

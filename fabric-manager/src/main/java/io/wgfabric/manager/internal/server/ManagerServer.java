@@ -184,7 +184,7 @@ public final class ManagerServer implements AutoCloseable {
         ClusterKeyring keyring =
                 ClusterKeyring.tracking(fabric::view, sealingKeyUpdater::sealerFor, environment.certificateLifetime());
         NetmapPublisher netmaps = NetmapPublisher.of(fabric, keyring);
-        RejectedRequestAuditor refusals = new RejectedRequestAuditor();
+        RejectedRequestAuditor rejections = new RejectedRequestAuditor();
         NodePresenceTracker presence =
                 new NodePresenceTracker(new MonotonicClock(environment.clock()), environment.timing());
         fabric.onDatagram(presence::onGossip);
@@ -193,7 +193,7 @@ public final class ManagerServer implements AutoCloseable {
                 fabric,
                 keyring,
                 netmaps,
-                refusals,
+                rejections,
                 sealingKey,
                 fabric.clock(),
                 presence::isSilent,
@@ -202,14 +202,14 @@ public final class ManagerServer implements AutoCloseable {
                 fabric,
                 keyring,
                 admission,
-                new DefaultEmbeddedFabric(fabric, keyring, netmaps, refusals, admission),
+                new DefaultEmbeddedFabric(fabric, keyring, netmaps, rejections, admission),
                 new SealingKeyRotation(fabric, sealingKey),
                 new SigningKeyRotation(fabric, keyring, sealingKey, fabric.clock()),
                 new PresharedKeyIssuer(fabric, sealingKey),
                 new RelayKeyIssuer(() -> sealingKey.apply(fabric.view())),
-                new AgentlessDeviceService(fabric, keyring, refusals, presence, sealingKey),
+                new AgentlessDeviceService(fabric, keyring, rejections, presence, sealingKey),
                 netmaps,
-                refusals,
+                rejections,
                 presence,
                 new ClonedNodeDetector(environment.timing()),
                 new OutdatedNetmapDetector(environment.timing()),

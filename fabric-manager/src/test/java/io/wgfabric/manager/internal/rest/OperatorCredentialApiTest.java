@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Test;
 
 class OperatorCredentialApiTest extends ManagerTestBase {
 
-    private static Map<String, Object> body(OperatorCredential credential, String name, OperatorRole access) {
-        return Map.of("id", credential.id(), "name", name, "role", access.text(), "secretHash", credential.hash());
+    private static Map<String, Object> body(OperatorCredential credential, String name, OperatorRole role) {
+        return Map.of("id", credential.id(), "name", name, "role", role.text(), "secretHash", credential.hash());
     }
 
     @Test

@@ -56,7 +56,7 @@ class PresharedKeyApiTest extends ManagerTestBase {
     }
 
     private PeerPair pairFromB() {
-        return new PeerPair(1, /* own= */ KEY_B, nodeA.id(), /* other= */ KEY_A);
+        return new PeerPair(1, /* ownKey= */ KEY_B, nodeA.id(), /* peerKey= */ KEY_A);
     }
 
     private PeerPair pairFromA(int generation, PublicKey ownKey) {

@@ -129,9 +129,9 @@ class RateLimitTest {
         }
     }
 
-    private static ApiCallerIdentity caller(int number, OperatorRole access) {
+    private static ApiCallerIdentity caller(int number, OperatorRole role) {
         return new ApiCallerIdentity.OperatorUser(
-                new Operator(OperatorId.of(number), "o" + number, access, Bytes.of(new byte[32])), "127.0.0.1");
+                new Operator(OperatorId.of(number), "o" + number, role, Bytes.of(new byte[32])), "127.0.0.1");
     }
 
     @Test

@@ -69,9 +69,9 @@ class WebSessionTest extends ManagerTestBase {
         return send("POST", "/v1/tokens", "{\"role\":\"peer\"}", headers);
     }
 
-    private OperatorCredential createOperator(OperatorRole access) {
+    private OperatorCredential createOperator(OperatorRole role) {
         OperatorCredential credential = OperatorCredential.generate();
-        manager.submit(new Command.CreateOperator(new Operator(credential.id(), "other", access, credential.hash())));
+        manager.submit(new Command.CreateOperator(new Operator(credential.id(), "other", role, credential.hash())));
         return credential;
     }
 

@@ -90,17 +90,17 @@ final class TestManager implements AutoCloseable {
 
     record JoinedNode(NodeId id, String name, KeyPair keyPair, SSLContext tls, JoinResponse joinResponse) {}
 
-    private TestManager(OperatorRole access, Duration stallTimeout, int burst) {
-        this(access, stallTimeout, burst, TestHttpServerFactory.DEFAULT);
+    private TestManager(OperatorRole role, Duration stallTimeout, int burst) {
+        this(role, stallTimeout, burst, TestHttpServerFactory.DEFAULT);
     }
 
-    private TestManager(OperatorRole access, Duration stallTimeout, int burst, ManagerHttpServer frontend) {
+    private TestManager(OperatorRole role, Duration stallTimeout, int burst, ManagerHttpServer frontend) {
         ClusterId cluster = ClusterId.of(RANDOM.nextLong());
         NodeId self = NodeId.of(RANDOM.nextLong());
         byte[] sealingKey = SecretCipher.generateKey();
         SecretCipher sealer = new SecretCipher(sealingKey);
         FabricStateReplica fabric = FabricStateReplica.open(log, clock);
-        Operator first = new Operator(operator.id(), "first", access, operator.hash());
+        Operator first = new Operator(operator.id(), "first", role, operator.hash());
         List<Prefix> pools = List.of(Prefix.parse("10.0.0.0/16"));
         submit(fabric, ClusterKeyring.bootstrap(cluster, pools, sealer, first, clock.instant()));
         ManagerEndpoints services = new ManagerEndpoints(
@@ -162,8 +162,8 @@ final class TestManager implements AutoCloseable {
         return new TestManager(OperatorRole.ADMIN, NetmapUpdateSender.STALL_TIMEOUT, UNLIMITED);
     }
 
-    static TestManager start(OperatorRole access) {
-        return new TestManager(access, NetmapUpdateSender.STALL_TIMEOUT, UNLIMITED);
+    static TestManager start(OperatorRole role) {
+        return new TestManager(role, NetmapUpdateSender.STALL_TIMEOUT, UNLIMITED);
     }
 
     static TestManager start(Duration stallTimeout) {

@@ -51,7 +51,7 @@ public final class CertificateAuthority {
     /** The default lifetime of a node certificate. */
     public static final Duration NODE_CERT_LIFETIME = Duration.ofDays(7);
 
-    private static final String CONFIG_SIGNER = "config-signer";
+    private static final String NETMAP_SIGNER = "netmap-signer";
 
     private static final SecureRandom RANDOM = new SecureRandom();
 
@@ -183,7 +183,7 @@ public final class CertificateAuthority {
      * key.
      */
     public X509Certificate issueNetmapSigner(ClusterId cluster, int generation, PublicKey subject, Instant now) {
-        X509v3CertificateBuilder builder = leafBuilder(CONFIG_SIGNER, cluster, subject, validity(now, CA_LIFETIME));
+        X509v3CertificateBuilder builder = leafBuilder(NETMAP_SIGNER, cluster, subject, validity(now, CA_LIFETIME));
         try {
             var uri = new GeneralName(GeneralName.uniformResourceIdentifier, netmapSignerUri(cluster, generation));
             builder.addExtension(Extension.subjectAlternativeName, false, new GeneralNames(uri));
@@ -222,13 +222,13 @@ public final class CertificateAuthority {
     public static Optional<ClusterId> netmapSignerCluster(X509Certificate certificate) {
         return Certificates.uris(certificate).stream()
                 .map(uri -> uri.split("/", -1))
-                .filter(parts -> parts.length > 3 && parts[3].equals(CONFIG_SIGNER))
+                .filter(parts -> parts.length > 3 && parts[3].equals(NETMAP_SIGNER))
                 .findFirst()
                 .map(parts -> new ClusterId(parts[2]));
     }
 
     private static String netmapSignerUri(ClusterId cluster, int generation) {
-        return "wgfabric://" + cluster + "/" + CONFIG_SIGNER + (generation == 1 ? "" : "/" + generation);
+        return "wgfabric://" + cluster + "/" + NETMAP_SIGNER + (generation == 1 ? "" : "/" + generation);
     }
 
     private Validity validity(Instant now, Duration lifetime) {

@@ -41,8 +41,8 @@ public record JoinToken(
     static final String AUDIENCE = "wgfabric-join";
     static final String ROLE = "role";
     static final String PIN = "pin";
-    static final String MANAGERS = "mgr";
-    static final String POOLS = "net";
+    static final String MANAGERS = "managers";
+    static final String POOLS = "pools";
 
     /** The maximum token length, in characters. */
     public static final int MAX_LENGTH = 4096;

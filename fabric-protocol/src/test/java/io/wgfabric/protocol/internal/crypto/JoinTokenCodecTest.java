@@ -167,7 +167,7 @@ class JoinTokenCodecTest {
     @Test
     void rejectsMissingClaim() throws JoseException {
         String validClaims = token.claims().toJson();
-        for (String claim : List.of("iss", "aud", "jti", "nbf", "exp", "role", "pin", "mgr")) {
+        for (String claim : List.of("iss", "aud", "jti", "nbf", "exp", "role", "pin", "managers")) {
             JwtClaims claims = token.claims();
             claims.unsetClaim(claim);
             assertRejected(Reason.TOKEN_MALFORMED, signed("", claims.toJson()));

@@ -269,7 +269,7 @@ public final class AuthFilter {
     /** Rejects a write request if its API credential has exceeded the rate limit; admins are exempt. */
     public void rateLimitWrite(ApiCallerIdentity caller) {
         if (caller instanceof ApiCallerIdentity.ApiUser user
-                && user.access() != OperatorRole.ADMIN
+                && user.role() != OperatorRole.ADMIN
                 && !operatorLimiter.tryAcquire(user.id())) {
             throw rateLimited("too many changes by this operator; retry later or use an admin credential");
         }

@@ -48,18 +48,18 @@ record VerifiedUser(String subject, String name, List<String> groups, Instant ve
         if (isExpired(provider, now)) {
             throw new SignInRejectedException("the sign-in of " + name + " has expired; sign in again");
         }
-        OperatorRole access = provider.accessLevelFor(groups)
+        OperatorRole role = provider.roleFor(groups)
                 .orElseThrow(() -> new SignInRejectedException(
                         name + " is in no group that has a role in this cluster; signIn.roles maps no value of the '"
                                 + provider.groupsClaim() + "' claim: " + groups));
-        return new Actor.User(provider.issuer(), subject, name, access);
+        return new Actor.User(provider.issuer(), subject, name, role);
     }
 
     /** Keeps only the group that grants the highest role, so that a credential fits in a request header. */
     VerifiedUser withHighestGroup(IdentityProvider provider) {
-        Optional<OperatorRole> highest = provider.accessLevelFor(groups);
+        Optional<OperatorRole> highest = provider.roleFor(groups);
         List<String> group = groups.stream()
-                .filter(each -> provider.accessLevelFor(List.of(each)).equals(highest))
+                .filter(each -> provider.roleFor(List.of(each)).equals(highest))
                 .limit(1)
                 .toList();
         return new VerifiedUser(subject, name, group, verifiedAt, expiresAt);

@@ -63,8 +63,8 @@ public enum AccessRequirement {
                         && member.node().isActive()
                         && member.node().isManager();
             case VIEWER -> caller instanceof ApiUser;
-            case OPERATOR -> caller instanceof ApiUser user && user.access() != OperatorRole.VIEWER;
-            case ADMIN -> caller instanceof ApiUser user && user.access() == OperatorRole.ADMIN;
+            case OPERATOR -> caller instanceof ApiUser user && user.role() != OperatorRole.VIEWER;
+            case ADMIN -> caller instanceof ApiUser user && user.role() == OperatorRole.ADMIN;
             case LOOPBACK -> isLoopback(caller.remoteAddress());
         };
     }

@@ -79,7 +79,7 @@ public sealed interface ApiCallerIdentity {
 
         String name();
 
-        OperatorRole access();
+        OperatorRole role();
     }
 
     /** A user authenticated through OpenID Connect. */
@@ -95,7 +95,7 @@ public sealed interface ApiCallerIdentity {
         }
 
         @Override
-        public OperatorRole access() {
+        public OperatorRole role() {
             return user.role();
         }
 
@@ -113,7 +113,7 @@ public sealed interface ApiCallerIdentity {
         }
 
         @Override
-        public OperatorRole access() {
+        public OperatorRole role() {
             return operator.role();
         }
 
