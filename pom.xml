@@ -66,8 +66,6 @@
     <!-- Fixtures that are compiled with the module's tests. They are shared as sources because a test-jar cannot be
          resolved in a build with -Dmaven.test.skip. -->
     <fabric.test.fixtures>${project.basedir}/src/testFixtures</fabric.test.fixtures>
-    <!-- The jar's Automatic-Module-Name. -->
-    <module.name>io.wgfabric.unpublished</module.name>
     <!-- Only the executable distributions have an SBOM; libraries are described by their POMs. -->
     <cyclonedx.skip>true</cyclonedx.skip>
     <!-- -Djacoco.skip=false writes coverage reports to target/site. -->
@@ -463,13 +461,6 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-jar-plugin</artifactId>
           <version>3.5.1</version>
-          <configuration>
-            <archive>
-              <manifestEntries>
-                <Automatic-Module-Name>${module.name}</Automatic-Module-Name>
-              </manifestEntries>
-            </archive>
-          </configuration>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -527,7 +518,8 @@
           <showWarnings>true</showWarnings>
           <parameters>true</parameters>
           <compilerArgs>
-            <arg>-Xlint:all,-processing,-options,-classfile,-path</arg>
+            <!-- Qualified exports name modules that are built later, and some dependencies are automatic modules. -->
+            <arg>-Xlint:all,-processing,-options,-classfile,-path,-module,-requires-automatic,-requires-transitive-automatic</arg>
             <arg>-Werror</arg>
             <arg>-XDcompilePolicy=simple</arg>
             <arg>--should-stop=ifError=FLOW</arg>
@@ -540,6 +532,7 @@
           <execution>
             <id>default-testCompile</id>
             <configuration>
+              <useModulePath>false</useModulePath>
               <compileSourceRoots>
                 <root>${project.build.testSourceDirectory}</root>
                 <root>${fabric.test.fixtures}/java</root>
@@ -580,6 +573,8 @@
         <version>3.6.1</version>
         <configuration>
           <jvm>${fabric.test.java}</jvm>
+          <!-- Tests use the internals of other modules. ModulePathTest covers the module path. -->
+          <useModulePath>false</useModulePath>
           <trimStackTrace>false</trimStackTrace>
           <forkCount>${fabric.test.forks}</forkCount>
           <!-- Starts the slowest packages (server, wireguard, world) first, to balance the forks. -->
@@ -703,9 +698,9 @@
             <version>3.12.0</version>
             <configuration>
               <doclint>all,-missing</doclint>
+              <excludePackageNames>*.internal:*.internal.*</excludePackageNames>
               <notimestamp>true</notimestamp>
               <quiet>true</quiet>
-              <legacyMode>true</legacyMode>
             </configuration>
             <executions>
               <execution>
@@ -722,35 +717,8 @@
             <configuration>
               <parameter>
                 <!-- The API for which docs/reference/java-api.md guarantees compatibility. -->
-                <includes>
-                  <include>io.wgfabric.api</include>
-                  <include>io.wgfabric.test</include>
-                  <include>io.wgfabric.peer.Caller*</include>
-                  <include>io.wgfabric.peer.Fabric*</include>
-                  <include>io.wgfabric.manager.EmbeddedManager*</include>
-                  <include>io.wgfabric.manager.ManagerTlsConfig*</include>
-                  <include>io.wgfabric.manager.http</include>
-                  <include>io.wgfabric.manager.client</include>
-                  <!-- The records in the signatures of FabricClient. -->
-                  <include>io.wgfabric.core.wire.Api*</include>
-                  <include>io.wgfabric.core.wire.*Info*</include>
-                  <include>io.wgfabric.core.internal.service.AgentlessDeviceMessages*</include>
-                  <include>io.wgfabric.api.ApiProblemType</include>
-                  <include>io.wgfabric.manager.client.model.StatusResponse*</include>
-                  <include>io.wgfabric.javalin.http.FabricPlugin*</include>
-                  <include>io.wgfabric.core.EmbeddedFabric*</include>
-                  <include>io.wgfabric.core.Tenant*</include>
-                  <include>io.wgfabric.core.TokenIssuer*</include>
-                  <include>io.wgfabric.core.Ipam*</include>
-                  <include>io.wgfabric.core.Config*</include>
-                  <include>io.wgfabric.core.NodeConfig*</include>
-                  <include>io.wgfabric.core.AuditVerifier*</include>
-                  <include>io.wgfabric.core.json.Jackson2Module*</include>
-                  <include>io.wgfabric.core.json.Jackson3Module*</include>
-                </includes>
                 <excludes>
-                  <exclude>io.wgfabric.manager.client.FabricClient#using(io.wgfabric.protocol.internal.client.ControlPlaneClient)</exclude>
-                  <exclude>io.wgfabric.core.TokenIssuer#TokenIssuer(io.wgfabric.core.internal.replica.FabricStateReplica,io.wgfabric.core.internal.manager.ClusterKeyring)</exclude>
+                  <exclude>*.internal</exclude>
                 </excludes>
                 <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
                 <ignoreMissingClasses>true</ignoreMissingClasses>

@@ -14,7 +14,6 @@
   <description>The node agent: joins a cluster, watches and verifies netmaps, reconciles WireGuard interfaces, rotates keys and sends heartbeats.</description>
 
   <properties>
-    <module.name>io.wgfabric.agent</module.name>
     <fabric.test.forks>4</fabric.test.forks>
   </properties>
 

@@ -11,9 +11,5 @@
 
   <artifactId>fabric-api</artifactId>
   <name>WireGuard Fabric API</name>
-  <description>The public API: value types, commands, events, rejections and the Fabric interface.</description>
-
-  <properties>
-    <module.name>io.wgfabric.api</module.name>
-  </properties>
+  <description>The value types, events and exceptions of the public API.</description>
 </project>

@@ -14,7 +14,6 @@
   <description>The fabric command, which runs managers and agents and administers a cluster.</description>
 
   <properties>
-    <module.name>io.wgfabric.cli</module.name>
     <fabric.test.forks>4</fabric.test.forks>
     <fabric.test.fixtures>${project.basedir}/../fabric-manager/src/testFixtures</fabric.test.fixtures>
     <cyclonedx.skip>false</cyclonedx.skip>

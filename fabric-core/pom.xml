@@ -13,10 +13,6 @@
   <name>WireGuard Fabric Core</name>
   <description>The state machine, and the token, IPAM and configuration APIs on top of it.</description>
 
-  <properties>
-    <module.name>io.wgfabric.core</module.name>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.wgfabric</groupId>

@@ -14,7 +14,6 @@
   <description>The replicated log on jgroups-raft.</description>
 
   <properties>
-    <module.name>io.wgfabric.jgroups</module.name>
     <fabric.test.fixtures>${project.basedir}/../fabric-core/src/testFixtures</fabric.test.fixtures>
     <fabric.test.forks>3</fabric.test.forks>
   </properties>

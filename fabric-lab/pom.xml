@@ -13,10 +13,6 @@
   <name>WireGuard Fabric Lab</name>
   <description>The fabric lab command, which demonstrates a cluster on one machine.</description>
 
-  <properties>
-    <module.name>io.wgfabric.lab</module.name>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.wgfabric</groupId>

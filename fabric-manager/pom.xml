@@ -14,7 +14,6 @@
   <description>The manager, independent of any HTTP server: data directory, background tasks, and the REST API as a mountable handler.</description>
 
   <properties>
-    <module.name>io.wgfabric.manager</module.name>
     <fabric.test.forks>4</fabric.test.forks>
   </properties>
 

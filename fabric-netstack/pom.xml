@@ -62,6 +62,13 @@
         <configuration>
           <!-- A platform that was not built has no jar. -->
           <skipIfEmpty>true</skipIfEmpty>
+          <!-- These jars have no classes. As automatic modules, they are resolved together with jose4j, so the peer module
+               need not require a particular platform. -->
+          <archive>
+            <manifestEntries>
+              <Automatic-Module-Name>${module.name}</Automatic-Module-Name>
+            </manifestEntries>
+          </archive>
         </configuration>
         <executions>
           <execution>

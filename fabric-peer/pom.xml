@@ -13,10 +13,6 @@
   <name>WireGuard Fabric Peer</name>
   <description>Makes a Java application a peer, without root or a TUN device: sockets, name resolution and caller identity on a userspace network stack.</description>
 
-  <properties>
-    <module.name>io.wgfabric.peer</module.name>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.wgfabric</groupId>

@@ -13,10 +13,6 @@
   <name>WireGuard Fabric Protocol</name>
   <description>What agents and managers share: netmaps, certificates, messages, relay frames and the HTTP client.</description>
 
-  <properties>
-    <module.name>io.wgfabric.protocol</module.name>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.wgfabric</groupId>

@@ -13,10 +13,6 @@
   <name>WireGuard Fabric Test Helpers</name>
   <description>A test clock, fake peers, and a cluster with real tunnels inside the JVM, for the tests of applications.</description>
 
-  <properties>
-    <module.name>io.wgfabric.test</module.name>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.wgfabric</groupId>

@@ -13,10 +13,6 @@
   <name>WireGuard Fabric Test Kit</name>
   <description>Test clusters in containers or network namespaces.</description>
 
-  <properties>
-    <module.name>io.wgfabric.simulation</module.name>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.wgfabric</groupId>

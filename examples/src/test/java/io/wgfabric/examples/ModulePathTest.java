@@ -3,55 +3,72 @@ package io.wgfabric.examples;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.manager.EmbeddedManager;
 import io.wgfabric.simulation.internal.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
 import java.io.File;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import javax.tools.ToolProvider;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
-/** Starts a manager with JGroups on the module path. {@code .ci/release} puts all other jars there too. */
+/** Compiles the examples as a named module, which can use only exported types, and runs them on the module path. */
 @Tag("integration")
 class ModulePathTest {
     private static final String HOST = "127.0.0.1";
+    private static final Path APPLICATION = Path.of("src/test/resources/modular-application");
+    private static final Path EXAMPLES = Path.of("src/main/java/io/wgfabric/examples");
+
+    /** The entries of the test class path that an application of the manager, the peer and Javalin does not have. */
+    private static final Pattern UNRELATED_ENTRY = Pattern.compile(
+            "/(examples|simulation|fabric-cli|fabric-lab)/target/"
+                    + "|/org/(springframework|infinispan|apache|testcontainers|junit|postgresql|wildfly)/|/com/github/|/ch/qos/");
+
+    @TempDir
+    static Path classes;
 
     @TempDir
     Path directory;
 
-    static final class Application {
-        private Application() {}
-
-        public static void main(String[] arguments) {
-            List<String> members = List.of(HOST + ":" + arguments[1]);
-            try (var manager = EmbeddedManager.builder(Path.of(arguments[0]), members, "s".repeat(32))
-                    .replicationPort(Integer.parseInt(arguments[2]))
-                    .start()) {
-                manager.ready().join();
-                System.out.println("ready");
-            } catch (IllegalStateException e) {
-                System.out.println(e.getMessage());
-            }
+    @BeforeAll
+    static void compile() throws IOException {
+        List<String> arguments = new ArrayList<>(List.of("-proc:none", "-p", libraries(), "-d", classes.toString()));
+        try (Stream<Path> sources = Stream.concat(Files.list(APPLICATION), Files.list(EXAMPLES))) {
+            sources.filter(file -> !file.getFileName().toString().matches("(Spring|Tomcat|Infinispan).*"))
+                    .forEach(file -> arguments.add(file.toString()));
         }
+        assertEquals(0, ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments.toArray(String[]::new)));
     }
 
     @Test
-    void documentedOptionsAreSufficient() throws IOException {
-        assertEquals("ready", run(documentedOptions()));
+    void runsAManagerPeersAndAClient() throws IOException {
+        String output = runApplication(documentedOptions());
+        assertTrue(output.contains("db was called by web\n"), output);
+        assertTrue(output.contains("web [10.120.0.3]\n"), output);
     }
 
     @Test
     void errorListsTheDocumentedOptions() throws IOException {
-        String error = run(List.of());
-
+        String error = runApplication(List.of()).strip();
         assertTrue(error.endsWith("start java with " + String.join(" ", documentedOptions())), error);
+    }
+
+    @ParameterizedTest
+    @MethodSource("io.wgfabric.examples.EmbeddingGuideTest#outputs")
+    void exampleWithoutAManagerNeedsNoOptions(EmbeddingGuideTest.Excerpt output) {
+        assertEquals(output.text(), run(List.of(), "io.wgfabric.examples." + output.example(), List.of()));
     }
 
     private static List<String> documentedOptions() throws IOException {
@@ -62,21 +79,26 @@ class ModulePathTest {
                 .toList();
     }
 
-    private String run(List<String> options) throws IOException {
-        String classPath = System.getProperty("java.class.path");
-        String modulePath = Stream.of(classPath.split(File.pathSeparator, -1))
-                .filter(jar -> Path.of(jar).getFileName().toString().matches("(jgroups|mashona)-.*"))
+    private static String libraries() {
+        return Stream.of(System.getProperty("java.class.path").split(File.pathSeparator, -1))
+                .filter(entry ->
+                        !entry.isEmpty() && !UNRELATED_ENTRY.matcher(entry).find())
                 .collect(Collectors.joining(File.pathSeparator));
+    }
+
+    private String runApplication(List<String> options) throws IOException {
+        return run(options, "shop.Application", ExternalCommandRunner.args(directory, LoopbackPorts.find(HOST, 2)));
+    }
+
+    private static String run(List<String> options, String mainClass, List<String> arguments) {
         List<String> command = ExternalCommandRunner.args(
                 Path.of(System.getProperty("java.home"), "bin", "java"),
                 JavaCommandLineBuilder.FAST_STARTUP,
-                List.of("-p", modulePath, "--add-modules", "org.jgroups.raft", "-cp", classPath),
                 options,
-                Application.class.getName(),
-                directory.resolve("data"),
-                LoopbackPorts.find(HOST, 2));
+                List.of("-p", classes + File.pathSeparator + libraries(), "-m", "shop/" + mainClass),
+                arguments);
         var result = ExternalCommandRunner.run(Duration.ofMinutes(2), Map.of(), command);
         assertTrue(result.ok(), result.err());
-        return result.out().lines().reduce("", (previous, last) -> last);
+        return result.out();
     }
 }

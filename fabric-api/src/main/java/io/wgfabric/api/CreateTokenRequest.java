@@ -3,7 +3,7 @@ package io.wgfabric.api;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.internal.ClusterLimits;
-import io.wgfabric.api.internal.TextOf;
+import io.wgfabric.api.internal.schema.TextOf;
 import io.wgfabric.api.net.Address;
 import java.time.Duration;
 import java.time.Instant;

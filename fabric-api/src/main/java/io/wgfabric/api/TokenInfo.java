@@ -4,7 +4,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
-import io.wgfabric.api.internal.TextOf;
+import io.wgfabric.api.internal.schema.TextOf;
 import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.net.Address;
 import java.time.Instant;

@@ -1,4 +1,4 @@
-/** The public API of WireGuard Fabric. Start at {@link io.wgfabric.core.internal.command.Fabric}. */
+/** The requests, events and exceptions that the in-process API and the REST client share. */
 @NullMarked
 package io.wgfabric.api;
 

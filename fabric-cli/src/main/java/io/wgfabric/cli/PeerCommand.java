@@ -10,7 +10,7 @@ import io.wgfabric.agent.internal.local.ExitNodeSelector;
 import io.wgfabric.agent.internal.local.LocalNodeStatus;
 import io.wgfabric.agent.internal.settings.HostSettingsStore;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.internal.TunnelStatus;
+import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.cli.admin.NodeCommand;
 import io.wgfabric.cli.logging.ConsoleLogging;

@@ -3,7 +3,7 @@ package io.wgfabric.webui;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.internal.TunnelStatus;
+import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.KeyRotation;
 import io.wgfabric.api.internal.state.Operator;

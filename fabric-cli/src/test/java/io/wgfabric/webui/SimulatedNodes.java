@@ -3,7 +3,7 @@ package io.wgfabric.webui;
 import io.wgfabric.agent.internal.NodeClientFactory;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.internal.TunnelStatus;
+import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.api.node.TrafficStats;
 import io.wgfabric.manager.internal.server.TestCluster;
 import io.wgfabric.protocol.internal.BuildVersion;

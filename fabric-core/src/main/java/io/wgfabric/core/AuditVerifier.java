@@ -16,6 +16,9 @@ public final class AuditVerifier {
     private @Nullable AuditEntry first;
     private @Nullable AuditEntry last;
 
+    /** Creates a verifier that has not seen an entry. */
+    public AuditVerifier() {}
+
     /**
      * Verifies the next audit log entry. Returns an error message, or null if the entry is valid. Do not call after an
      * error.

@@ -1,4 +1,4 @@
-/** The embedding API: join tokens, node admission and verification of exported audit logs. */
+/** The in-process API of a cluster. Start with {@link io.wgfabric.core.EmbeddedFabric}. */
 @NullMarked
 package io.wgfabric.core;
 

@@ -9,6 +9,14 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.library.dependencies.SlicesRuleDefinition;
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.core.ConfigVerifier;
+import io.wgfabric.core.EmbeddedFabric;
+import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
+import io.wgfabric.core.internal.service.DefaultNodeConfig;
+import io.wgfabric.manager.client.FabricClient;
+import io.wgfabric.manager.internal.client.RestFabricClient;
 import java.util.Map;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeAll;
@@ -138,6 +146,12 @@ final class ModuleBoundariesTest {
                 .matching("io.wgfabric.(**)")
                 .should()
                 .beFreeOfCycles()
+                // These public types create the implementation of a public interface.
+                .ignoreDependency(EmbeddedFabric.class, DefaultEmbeddedFabric.class)
+                .ignoreDependency(ConfigVerifier.class, DefaultNodeConfig.class)
+                .ignoreDependency(FabricClient.class, RestFabricClient.class)
+                // A message is public, but the catalog that creates and renders it is not.
+                .ignoreDependency(MessageCode.class, Message.class)
                 // The facade of the test kit shares a package with the values that its implementation returns.
                 .ignoreDependency(
                         JavaClass.Predicates.resideInAPackage("io.wgfabric.simulation"),

@@ -43,6 +43,7 @@ import java.util.stream.Stream;
  * <p>A change returns once all peers have applied it, or throws an {@link IOException} after a minute. A rejected change
  * throws {@link io.wgfabric.api.CommandRejectedException}. Not thread-safe.
  */
+@SuppressWarnings("exports") // The peer module is optional, so a caller requires it itself.
 public final class TestFabric implements Closeable {
     private static final Actor ACTOR = Actor.application("test-fabric");
     private static final Duration TIMEOUT = Duration.ofMinutes(1);

@@ -3,8 +3,8 @@ package io.wgfabric.test;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.EmbeddedFabric;
-import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.peer.FabricPeer;
 import java.io.IOException;
 import java.lang.invoke.MethodHandles;
@@ -58,7 +58,7 @@ final class TestFabricTest {
     @Test
     void namesAMissingDependency() throws Exception {
         URL[] classPath = Stream.of(
-                        TestFabric.class, EmbeddedFabric.class, Command.class, JsonNode.class, JacksonException.class)
+                        TestFabric.class, EmbeddedFabric.class, Actor.class, JsonNode.class, JacksonException.class)
                 .map(type -> type.getProtectionDomain().getCodeSource().getLocation())
                 .toArray(URL[]::new);
         try (var loader = new URLClassLoader(classPath, ClassLoader.getPlatformClassLoader())) {

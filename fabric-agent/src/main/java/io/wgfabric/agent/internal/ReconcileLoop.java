@@ -26,7 +26,7 @@ import io.wgfabric.agent.internal.wireguard.WireGuardBackend;
 import io.wgfabric.agent.internal.wireguard.WireGuardChange.PeerChange;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.internal.TunnelPath;
+import io.wgfabric.api.internal.net.TunnelPath;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;

@@ -11,7 +11,7 @@ import io.wgfabric.api.ApiProblemType;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
-import io.wgfabric.api.internal.TunnelStatus;
+import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.api.node.TrafficStats;
 import io.wgfabric.protocol.internal.BuildVersion;
 import io.wgfabric.protocol.internal.Timing;

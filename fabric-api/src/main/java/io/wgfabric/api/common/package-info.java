@@ -1,4 +1,4 @@
-/** Identifiers, revisions, limits and other value types that the rest of the API builds on. */
+/** Identifiers, revisions and other value types that the rest of the API builds on. */
 @NullMarked
 package io.wgfabric.api.common;
 

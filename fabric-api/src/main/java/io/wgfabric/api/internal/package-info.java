@@ -1,4 +1,4 @@
-/** Identifiers, revisions, limits and other value types that the rest of the API builds on. */
+/** The limits, message codes and formats behind the public value types. */
 @NullMarked
 package io.wgfabric.api.internal;
 

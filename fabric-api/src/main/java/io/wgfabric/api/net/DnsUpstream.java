@@ -1,6 +1,6 @@
 package io.wgfabric.api.net;
 
-import io.wgfabric.api.internal.state.DnsSettings;
+import io.wgfabric.api.internal.DomainFormat;
 import java.util.List;
 
 /**
@@ -11,7 +11,7 @@ import java.util.List;
  */
 public record DnsUpstream(String domain, List<Endpoint> servers) {
     public DnsUpstream {
-        DnsSettings.requireDomain(domain);
+        DomainFormat.requireDomain(domain);
         servers = List.copyOf(servers);
         if (servers.size() > 3) {
             throw new IllegalArgumentException("a domain can have at most 3 upstream DNS servers");

@@ -1,4 +1,4 @@
-/** IP addresses, prefixes, endpoints, WireGuard public keys, address pools and DNS settings. */
+/** IP addresses, prefixes, endpoints, WireGuard public keys, address pools and DNS records. */
 @NullMarked
 package io.wgfabric.api.net;
 

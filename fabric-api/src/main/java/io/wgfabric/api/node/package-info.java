@@ -1,4 +1,4 @@
-/** Nodes, devices, their keys, endpoints and routes, and the mesh settings. */
+/** Nodes and devices, with their keys and endpoints. */
 @NullMarked
 package io.wgfabric.api.node;
 

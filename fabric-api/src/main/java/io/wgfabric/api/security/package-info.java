@@ -1,4 +1,4 @@
-/** Callers' identities, operators, join tokens, authorization and the public state of the cluster's keys. */
+/** Callers' identities and roles, and the hook that authorizes their changes. */
 @NullMarked
 package io.wgfabric.api.security;
 

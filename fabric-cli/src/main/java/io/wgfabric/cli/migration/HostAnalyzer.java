@@ -2,7 +2,7 @@ package io.wgfabric.cli.migration;
 
 import static io.wgfabric.cli.migration.MigrationPlan.NO_LINE;
 
-import io.wgfabric.api.internal.AddressRanges;
+import io.wgfabric.api.internal.net.AddressRanges;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.cli.migration.HostInspector.Route;

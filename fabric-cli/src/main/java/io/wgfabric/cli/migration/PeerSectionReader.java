@@ -4,8 +4,8 @@ import static io.wgfabric.cli.migration.MigrationPlan.NO_LINE;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.internal.AddressRanges;
 import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.net.AddressRanges;
 import io.wgfabric.api.internal.state.DeviceTunnelOptions;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;

@@ -4,7 +4,7 @@ import static io.wgfabric.cli.migration.MigrationPlan.NO_LINE;
 import static io.wgfabric.cli.migration.MigrationPlan.join;
 
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.internal.AddressRanges;
+import io.wgfabric.api.internal.net.AddressRanges;
 import io.wgfabric.api.internal.state.DeviceTunnelOptions;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;

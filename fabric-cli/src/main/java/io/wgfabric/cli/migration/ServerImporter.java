@@ -6,8 +6,8 @@ import static io.wgfabric.cli.output.CountFormat.pluralize;
 
 import io.wgfabric.agent.internal.settings.HostSettingsStore;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.internal.AddressRanges;
 import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.net.AddressRanges;
 import io.wgfabric.api.internal.state.DeviceTunnelOptions;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PoolUsage;

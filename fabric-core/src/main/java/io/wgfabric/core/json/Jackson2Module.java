@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * A Jackson 2 module that reads and writes this library's types in the REST API's JSON format. {@code
  * findAndRegisterModules()} discovers it as a service. The application must provide the Jackson 2 dependency.
  */
+@SuppressWarnings("exports") // Jackson 2 is optional, so a caller requires it itself.
 public final class Jackson2Module extends com.fasterxml.jackson.databind.Module {
     public Jackson2Module() {}
 

@@ -16,7 +16,7 @@ final class JacksonValueConverter {
     static final String MODULE_NAME = "wgfabric";
 
     private static final List<String> PACKAGES =
-            List.of("io.wgfabric.api", "io.wgfabric.core", "io.wgfabric.manager.client.model");
+            List.of("io.wgfabric.api", "io.wgfabric.core", "io.wgfabric.protocol", "io.wgfabric.manager.client.model");
 
     private JacksonValueConverter() {}
 

@@ -1,4 +1,4 @@
-/** JSON serialization of commands, outcomes, snapshots and API messages. */
+/** Modules that let an application's Jackson mapper read and write the types of this library. */
 @NullMarked
 package io.wgfabric.core.json;
 

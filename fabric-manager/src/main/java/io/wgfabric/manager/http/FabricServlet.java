@@ -21,6 +21,7 @@ import java.util.concurrent.TimeoutException;
  * Serves a {@link RequestHandler} in a Jakarta Servlet container (tested with Tomcat 11). Map it to {@code /v1/*} in
  * the root context, with async support enabled. No container thread waits for a slow client. Thread-safe.
  */
+@SuppressWarnings("exports") // The Servlet API is optional, so a caller requires it itself.
 public final class FabricServlet extends HttpServlet {
     private static final long serialVersionUID = 1L;
     private static final long BODY_TIMEOUT_SECONDS = 10;

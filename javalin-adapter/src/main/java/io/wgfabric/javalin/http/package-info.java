@@ -1,4 +1,4 @@
-/** Serves a manager's API with Javalin and Jetty, and enforces the standalone server's connection limits. */
+/** The Javalin plugin that serves an embedded manager. */
 @NullMarked
 package io.wgfabric.javalin.http;
 

@@ -7,7 +7,7 @@ import io.wgfabric.agent.internal.metrics.PeerStats;
 import io.wgfabric.agent.internal.metrics.TrafficCounter;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
-import io.wgfabric.api.internal.TunnelStatus;
+import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.manager.internal.metrics.NodeHealthCollector;
 import java.time.Instant;
 import java.util.List;

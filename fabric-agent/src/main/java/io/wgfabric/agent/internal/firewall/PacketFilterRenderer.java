@@ -9,7 +9,7 @@ import static io.wgfabric.agent.internal.firewall.PolicyChainRenderer.Direction.
 import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.internal.firewall.NftablesTable.Chain;
 import io.wgfabric.agent.internal.firewall.NftablesTable.Match;
-import io.wgfabric.api.internal.AddressRanges;
+import io.wgfabric.api.internal.net.AddressRanges;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.protocol.internal.access.TrafficSourceOrDestination;
 import java.util.Comparator;

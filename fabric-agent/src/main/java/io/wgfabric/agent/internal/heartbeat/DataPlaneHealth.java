@@ -1,7 +1,7 @@
 package io.wgfabric.agent.internal.heartbeat;
 
-import io.wgfabric.api.internal.TunnelPath;
-import io.wgfabric.api.internal.TunnelStatus;
+import io.wgfabric.api.internal.net.TunnelPath;
+import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.time.Duration;
 import java.time.Instant;

@@ -10,7 +10,7 @@ import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
 import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.internal.TunnelPath;
+import io.wgfabric.api.internal.net.TunnelPath;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.InterfaceSlot;

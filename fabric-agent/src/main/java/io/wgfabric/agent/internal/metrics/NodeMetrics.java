@@ -2,8 +2,8 @@ package io.wgfabric.agent.internal.metrics;
 
 import io.wgfabric.agent.internal.firewall.DropReason;
 import io.wgfabric.api.common.StateVersion;
-import io.wgfabric.api.internal.TunnelPath;
-import io.wgfabric.api.internal.TunnelStatus;
+import io.wgfabric.api.internal.net.TunnelPath;
+import io.wgfabric.api.internal.net.TunnelStatus;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;

@@ -5,7 +5,7 @@ import io.wgfabric.agent.internal.paths.PathReport;
 import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
 import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.internal.TunnelStatus;
+import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.api.node.TrafficStats;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import java.time.Duration;

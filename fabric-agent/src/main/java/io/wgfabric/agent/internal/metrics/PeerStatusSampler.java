@@ -1,7 +1,7 @@
 package io.wgfabric.agent.internal.metrics;
 
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.internal.TunnelStatus;
+import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -2,7 +2,7 @@ package io.wgfabric.agent.internal.paths;
 
 import io.wgfabric.agent.internal.relay.RelayStatus;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.internal.TunnelStatus;
+import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.PublicKey;
 import java.io.IOException;

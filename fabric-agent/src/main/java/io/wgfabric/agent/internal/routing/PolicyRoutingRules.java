@@ -2,7 +2,7 @@ package io.wgfabric.agent.internal.routing;
 
 import io.wgfabric.agent.internal.system.ProcessRunner;
 import io.wgfabric.agent.internal.wireguard.RouteConfig;
-import io.wgfabric.api.internal.AddressRanges;
+import io.wgfabric.api.internal.net.AddressRanges;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;

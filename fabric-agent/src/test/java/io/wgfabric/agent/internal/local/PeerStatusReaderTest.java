@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.wgfabric.agent.internal.paths.PathPhase;
 import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
-import io.wgfabric.api.internal.TunnelPath;
+import io.wgfabric.api.internal.net.TunnelPath;
 import io.wgfabric.api.net.Endpoint;
 import java.time.Instant;
 import java.util.Set;

@@ -10,7 +10,7 @@ import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
-import io.wgfabric.api.internal.TunnelStatus;
+import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.api.net.PublicKey;
 import java.time.Instant;
 import java.util.List;

@@ -16,7 +16,7 @@ import io.wgfabric.agent.internal.wireguard.ObservedInterfaceState;
 import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
 import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.internal.TunnelStatus;
+import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.api.internal.state.Topology;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.PublicKey;

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.internal.TunnelStatus;
+import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.wire.Heartbeat;

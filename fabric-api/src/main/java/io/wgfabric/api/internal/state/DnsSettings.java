@@ -2,12 +2,11 @@ package io.wgfabric.api.internal.state;
 
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.DomainFormat;
 import io.wgfabric.api.net.DnsRecord;
 import io.wgfabric.api.net.DnsUpstream;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -19,24 +18,13 @@ import java.util.stream.Stream;
  */
 public record DnsSettings(String domain, List<DnsRecord> records, List<DnsUpstream> upstreams) {
 
-    private static final Pattern DOMAIN_PATTERN =
-            Pattern.compile("(?=.{1,128}$)[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)*");
-
     /** The default settings, with the domain {@code fabric.internal}, whose TLD is reserved for private use. */
     public static final DnsSettings DEFAULT = new DnsSettings("fabric.internal", List.of(), List.of());
 
     public DnsSettings {
-        requireDomain(domain);
+        DomainFormat.requireDomain(domain);
         records = List.copyOf(records);
         upstreams = List.copyOf(upstreams);
-    }
-
-    /** Throws {@link IllegalArgumentException} unless the text is a lowercase domain name. */
-    public static void requireDomain(String text) {
-        if (!DOMAIN_PATTERN.matcher(text).matches()) {
-            throw new IllegalArgumentException(
-                    MessageCode.DNS_DOMAIN_INVALID.with().toString());
-        }
     }
 
     /**

@@ -1,4 +1,4 @@
-/** The public API of WireGuard Fabric. Start at {@link io.wgfabric.core.internal.command.Fabric}. */
+/** The records of the replicated state, from which netmaps and responses are built. */
 @NullMarked
 package io.wgfabric.api.internal.state;
 

@@ -1,4 +1,4 @@
-/** The public API of WireGuard Fabric. Start at {@link io.wgfabric.core.internal.command.Fabric}. */
+/** The commands that change the replicated state, and their outcomes. */
 @NullMarked
 package io.wgfabric.core.internal.command;
 

@@ -1,7 +1,7 @@
 package io.wgfabric.core.internal.presence;
 
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.internal.TunnelStatus;
+import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.time.Duration;

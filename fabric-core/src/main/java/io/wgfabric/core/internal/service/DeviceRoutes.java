@@ -1,6 +1,6 @@
 package io.wgfabric.core.internal.service;
 
-import io.wgfabric.api.internal.AddressRanges;
+import io.wgfabric.api.internal.net.AddressRanges;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import java.util.ArrayList;

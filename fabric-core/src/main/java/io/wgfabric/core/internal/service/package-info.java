@@ -1,4 +1,4 @@
-/** The embedding API: join tokens, node admission and verification of exported audit logs. */
+/** The implementation of the in-process API, and the admission of nodes and devices. */
 @NullMarked
 package io.wgfabric.core.internal.service;
 

@@ -5,9 +5,9 @@ import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.Message;
-import io.wgfabric.api.internal.AddressRanges;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.net.AddressRanges;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.NodeRoutingConfig;

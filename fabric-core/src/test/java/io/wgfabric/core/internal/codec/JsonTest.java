@@ -9,7 +9,7 @@ import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
-import io.wgfabric.api.internal.TunnelStatus;
+import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.api.node.TrafficStats;
 import io.wgfabric.core.internal.state.GoldenSnapshotFixtures;
 import io.wgfabric.protocol.internal.FeatureLevels;

@@ -13,7 +13,7 @@ import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.TokenId;
-import io.wgfabric.api.internal.TunnelStatus;
+import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;

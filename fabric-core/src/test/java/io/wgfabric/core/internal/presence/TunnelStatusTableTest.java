@@ -1,14 +1,14 @@
 package io.wgfabric.core.internal.presence;
 
-import static io.wgfabric.api.internal.TunnelStatus.direct;
-import static io.wgfabric.api.internal.TunnelStatus.viaHub;
+import static io.wgfabric.api.internal.net.TunnelStatus.direct;
+import static io.wgfabric.api.internal.net.TunnelStatus.viaHub;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.internal.TunnelStatus;
+import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.wire.Heartbeat;

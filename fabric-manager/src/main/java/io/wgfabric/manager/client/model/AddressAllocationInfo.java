@@ -3,7 +3,7 @@ package io.wgfabric.manager.client.model;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.TokenId;
-import io.wgfabric.api.internal.TextOf;
+import io.wgfabric.api.internal.schema.TextOf;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.AddressStatus;
 import java.time.Instant;

@@ -1,6 +1,6 @@
 package io.wgfabric.manager.client.model;
 
-import io.wgfabric.api.internal.TextOf;
+import io.wgfabric.api.internal.schema.TextOf;
 import io.wgfabric.api.net.DnsName;
 import io.wgfabric.api.net.DnsRecord;
 

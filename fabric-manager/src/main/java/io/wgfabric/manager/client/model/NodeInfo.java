@@ -7,7 +7,7 @@ import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.TextEnum;
 import io.wgfabric.api.common.TokenId;
-import io.wgfabric.api.internal.TextOf;
+import io.wgfabric.api.internal.schema.TextOf;
 import io.wgfabric.api.internal.state.KeyRotation;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;

@@ -5,7 +5,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.TextEnum;
-import io.wgfabric.api.internal.TextOf;
+import io.wgfabric.api.internal.schema.TextOf;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.internal.log.RaftRole;
 import java.util.List;

@@ -2,9 +2,9 @@ package io.wgfabric.manager.client.model;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.internal.TextOf;
-import io.wgfabric.api.internal.TunnelPath;
-import io.wgfabric.api.internal.TunnelStatus;
+import io.wgfabric.api.internal.net.TunnelPath;
+import io.wgfabric.api.internal.net.TunnelStatus;
+import io.wgfabric.api.internal.schema.TextOf;
 import org.jspecify.annotations.Nullable;
 
 /**

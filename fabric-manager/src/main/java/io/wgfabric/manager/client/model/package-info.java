@@ -1,4 +1,4 @@
-/** The JSON messages exchanged by managers, agents and the CLI. */
+/** The responses that {@link io.wgfabric.manager.client.FabricClient} returns. */
 @NullMarked
 package io.wgfabric.manager.client.model;
 

@@ -1,4 +1,4 @@
-/** A typed client for the REST API of a cluster. Start with {@link io.wgfabric.manager.client.FabricClient}. */
+/** The implementation of the REST client, which the CLI also uses. */
 @NullMarked
 package io.wgfabric.manager.internal.client;
 

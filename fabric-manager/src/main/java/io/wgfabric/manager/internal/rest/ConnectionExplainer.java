@@ -3,7 +3,7 @@ package io.wgfabric.manager.internal.rest;
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.validated;
 
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.internal.AddressRanges;
+import io.wgfabric.api.internal.net.AddressRanges;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;

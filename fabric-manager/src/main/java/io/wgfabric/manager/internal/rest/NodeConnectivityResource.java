@@ -1,7 +1,7 @@
 package io.wgfabric.manager.internal.rest;
 
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.internal.TunnelStatus;
+import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.manager.client.model.ProbeResponse;

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.internal.TunnelStatus;
+import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.time.Duration;

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.internal.TunnelStatus;
+import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.manager.internal.rest.routing.OpenApiDocument;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.wire.Heartbeat;

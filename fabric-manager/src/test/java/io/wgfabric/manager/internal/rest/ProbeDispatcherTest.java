@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.internal.TunnelStatus;
+import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
 import io.wgfabric.protocol.internal.wire.ProbeMessages.ProbeInstruction;

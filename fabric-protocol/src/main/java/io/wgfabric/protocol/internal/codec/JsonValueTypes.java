@@ -9,7 +9,7 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.TokenId;
-import io.wgfabric.api.internal.TunnelStatus;
+import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.api.internal.state.OperatorId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.DnsName;

@@ -5,7 +5,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.internal.ClusterLimits;
-import io.wgfabric.api.internal.TunnelStatus;
+import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.TrafficStats;
 import io.wgfabric.protocol.internal.FeatureLevels;

@@ -1,7 +1,7 @@
 package io.wgfabric.protocol.internal.wire;
 
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.internal.TunnelStatus;
+import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.api.net.Address;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;

@@ -1,4 +1,4 @@
-/** The JSON messages exchanged by managers, agents and the CLI. */
+/** The JSON messages that agents and managers exchange. */
 @NullMarked
 package io.wgfabric.protocol.internal.wire;
 

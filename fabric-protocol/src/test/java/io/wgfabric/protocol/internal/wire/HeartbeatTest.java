@@ -10,7 +10,7 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
-import io.wgfabric.api.internal.TunnelStatus;
+import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.protocol.internal.codec.Json;
 import java.util.Collections;

@@ -2,7 +2,7 @@ package io.wgfabric.manager.internal.rest.messages;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.internal.TextOf;
+import io.wgfabric.api.internal.schema.TextOf;
 import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.api.internal.state.IdentityProvider.ClientAuthMethod;
 import io.wgfabric.api.internal.state.Operator;

@@ -2,8 +2,8 @@ package io.wgfabric.manager.internal.rest.messages;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.internal.TextOf;
-import io.wgfabric.api.internal.TunnelStatus;
+import io.wgfabric.api.internal.net.TunnelStatus;
+import io.wgfabric.api.internal.schema.TextOf;
 import io.wgfabric.api.internal.state.OperatorId;
 import io.wgfabric.api.internal.state.Topology;
 import io.wgfabric.api.security.OperatorRole;

@@ -2,7 +2,7 @@ package io.wgfabric.manager.internal.rest.messages;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
-import io.wgfabric.api.internal.TextOf;
+import io.wgfabric.api.internal.schema.TextOf;
 import io.wgfabric.api.internal.state.OperatorId;
 import io.wgfabric.api.security.OperatorRole;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.wgfabric.manager.internal.rest.messages;
 
-import io.wgfabric.api.internal.TextOf;
+import io.wgfabric.api.internal.schema.TextOf;
 import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.internal.state.OperatorId;
 import io.wgfabric.api.security.OperatorRole;

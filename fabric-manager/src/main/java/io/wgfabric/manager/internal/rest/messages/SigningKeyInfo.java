@@ -1,7 +1,7 @@
 package io.wgfabric.manager.internal.rest.messages;
 
 import io.wgfabric.api.common.TextEnum;
-import io.wgfabric.api.internal.TextOf;
+import io.wgfabric.api.internal.schema.TextOf;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;

@@ -1,4 +1,4 @@
-/** The JSON messages exchanged by managers, agents and the CLI. */
+/** The requests and responses of operators' calls that are not part of the Java API. */
 @NullMarked
 package io.wgfabric.manager.internal.rest.messages;
 

@@ -4,7 +4,7 @@ import static io.wgfabric.manager.internal.rest.openapi.ScalarSchemas.ofType;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.wgfabric.api.common.TextEnum;
-import io.wgfabric.api.internal.TextOf;
+import io.wgfabric.api.internal.schema.TextOf;
 import io.wgfabric.manager.internal.rest.messages.Page;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetails;
 import io.wgfabric.protocol.internal.codec.Json;

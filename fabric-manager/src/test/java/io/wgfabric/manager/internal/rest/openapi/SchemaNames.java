@@ -2,7 +2,7 @@ package io.wgfabric.manager.internal.rest.openapi;
 
 import static java.util.Map.entry;
 
-import io.wgfabric.api.internal.TunnelStatus;
+import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.api.internal.state.KeyRotation;
 import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.net.AddressStatus;

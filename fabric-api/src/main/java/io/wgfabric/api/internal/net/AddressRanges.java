@@ -1,4 +1,4 @@
-package io.wgfabric.api.internal;
+package io.wgfabric.api.internal.net;
 
 import io.wgfabric.api.net.Prefix;
 import java.util.List;

@@ -1,4 +1,4 @@
-package io.wgfabric.api.internal;
+package io.wgfabric.api.internal.net;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.TextEnum;

@@ -1,7 +1,6 @@
-package io.wgfabric.api.internal;
+package io.wgfabric.api.internal.schema;
 
 import io.wgfabric.api.common.TextEnum;
-import java.lang.annotation.Documented;
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
@@ -11,7 +10,6 @@ import java.lang.annotation.Target;
  * Marks a string that holds the {@link TextEnum#text} of an enum constant. The OpenAPI document lists the values. The
  * Java type is a string so that a client can read a value that a newer manager has added.
  */
-@Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.TYPE_USE)
 public @interface TextOf {

@@ -1,4 +1,4 @@
-package io.wgfabric.api.internal;
+package io.wgfabric.api.internal.net;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;

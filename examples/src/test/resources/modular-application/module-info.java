@@ -1,0 +1,5 @@
+open module shop {
+    requires io.wgfabric.javalin;
+    requires io.wgfabric.peer;
+    requires io.wgfabric.test;
+}

@@ -1,0 +1,16 @@
+/** Makes an application a peer. Start with {@link io.wgfabric.peer.FabricPeer}. */
+open module io.wgfabric.peer {
+    requires transitive io.wgfabric.api;
+    requires io.wgfabric.agent;
+    requires io.wgfabric.protocol;
+    requires io.netty.buffer;
+    requires io.netty.codec;
+    requires io.netty.codec.http;
+    requires io.netty.codec.socks;
+    requires io.netty.common;
+    requires io.netty.transport;
+
+    exports io.wgfabric.peer;
+    exports io.wgfabric.peer.internal.netstack to
+            io.wgfabric.test;
+}
