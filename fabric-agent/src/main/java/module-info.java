@@ -20,6 +20,8 @@ open module io.wgfabric.agent {
             io.wgfabric.peer;
     exports io.wgfabric.agent.internal.local to
             io.wgfabric.peer;
+    exports io.wgfabric.agent.internal.membership to
+            io.wgfabric.peer;
     exports io.wgfabric.agent.internal.paths to
             io.wgfabric.peer;
     exports io.wgfabric.agent.internal.settings to

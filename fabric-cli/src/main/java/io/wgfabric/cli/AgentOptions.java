@@ -1,8 +1,8 @@
 package io.wgfabric.cli;
 
 import io.wgfabric.agent.internal.Agent;
-import io.wgfabric.agent.internal.ClusterLeaveClient;
 import io.wgfabric.agent.internal.local.AgentApi;
+import io.wgfabric.agent.internal.membership.ClusterLeaveClient;
 import io.wgfabric.cli.support.FastArgParser;
 import io.wgfabric.protocol.internal.local.LocalApiMethod;
 import io.wgfabric.protocol.internal.local.LocalApiServer;

@@ -3,11 +3,11 @@ package io.wgfabric.cli;
 import static io.wgfabric.cli.RootCommand.utf8Writer;
 import static io.wgfabric.cli.output.TableCellFormatter.bytes;
 
-import io.wgfabric.agent.internal.ClusterLeaveClient;
-import io.wgfabric.agent.internal.NodeClientFactory;
 import io.wgfabric.agent.internal.local.AgentApiClient;
 import io.wgfabric.agent.internal.local.ExitNodeSelector;
 import io.wgfabric.agent.internal.local.LocalNodeStatus;
+import io.wgfabric.agent.internal.membership.ClusterLeaveClient;
+import io.wgfabric.agent.internal.membership.NodeClientFactory;
 import io.wgfabric.agent.internal.settings.HostSettingsStore;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.internal.net.TunnelStatus;

@@ -1,7 +1,7 @@
 package io.wgfabric.cli;
 
-import io.wgfabric.agent.internal.NodeClientFactory;
 import io.wgfabric.agent.internal.local.AgentApiClient;
+import io.wgfabric.agent.internal.membership.NodeClientFactory;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.api.node.ManagerEndpoints;

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.internal.NodeClientFactory;
+import io.wgfabric.agent.internal.membership.NodeClientFactory;
 import io.wgfabric.manager.internal.server.ManagerServer;
 import io.wgfabric.manager.internal.server.TestCluster;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;

@@ -4,7 +4,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.internal.NodeClientFactory;
+import io.wgfabric.agent.internal.membership.NodeClientFactory;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.cli.CapturedCliResult;

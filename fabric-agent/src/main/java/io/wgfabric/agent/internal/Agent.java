@@ -1,11 +1,23 @@
 package io.wgfabric.agent.internal;
 
 import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
+import io.wgfabric.agent.internal.desired.RouteConfigFactory;
+import io.wgfabric.agent.internal.gateway.AgentlessDeviceGateway;
+import io.wgfabric.agent.internal.heartbeat.EndpointPublisher;
+import io.wgfabric.agent.internal.heartbeat.StatusReporter;
 import io.wgfabric.agent.internal.host.HostNetwork;
+import io.wgfabric.agent.internal.keys.KeyRotator;
+import io.wgfabric.agent.internal.membership.CertificateRenewer;
+import io.wgfabric.agent.internal.membership.NodeClientFactory;
 import io.wgfabric.agent.internal.metrics.MetricsFileWriter;
+import io.wgfabric.agent.internal.netmap.NetmapReceiver;
+import io.wgfabric.agent.internal.netmap.VerifiedNetmapStore;
 import io.wgfabric.agent.internal.paths.PathCoordinator;
+import io.wgfabric.agent.internal.reconcile.HostConfigurator;
+import io.wgfabric.agent.internal.reconcile.ReconcileLoop;
 import io.wgfabric.agent.internal.settings.HostSettingsStore;
 import io.wgfabric.agent.internal.system.AgentClock;
+import io.wgfabric.agent.internal.system.DaemonThreads;
 import io.wgfabric.agent.internal.system.ReconcileScheduler;
 import io.wgfabric.agent.internal.underlay.InterfaceSnapshot;
 import io.wgfabric.agent.internal.underlay.LocalNetworkMonitor;
@@ -63,9 +75,9 @@ public final class Agent implements AgentLauncher.RunningAgent {
     private final ReconcileLoop loop;
     private final HostNetwork host;
     private final ScheduledExecutorService executor =
-            Executors.newSingleThreadScheduledExecutor(task -> daemonThread(task, "fabric-reporter"));
+            Executors.newSingleThreadScheduledExecutor(task -> DaemonThreads.create(task, "fabric-reporter"));
     private final CountDownLatch terminated = new CountDownLatch(1);
-    private final Thread reconciler = daemonThread(this::reconcileUntilClosed, "fabric-reconcile");
+    private final Thread reconciler = DaemonThreads.create(this::reconcileUntilClosed, "fabric-reconcile");
     private volatile boolean closed;
     private volatile @Nullable MetricsFileWriter metrics;
 
@@ -274,11 +286,5 @@ public final class Agent implements AgentLauncher.RunningAgent {
             loop.handOver();
         }
         loop.release();
-    }
-
-    static Thread daemonThread(Runnable task, String name) {
-        Thread thread = new Thread(task, name);
-        thread.setDaemon(true);
-        return thread;
     }
 }

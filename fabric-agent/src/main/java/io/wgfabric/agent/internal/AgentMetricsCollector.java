@@ -2,9 +2,11 @@ package io.wgfabric.agent.internal;
 
 import io.wgfabric.agent.internal.firewall.DropReason;
 import io.wgfabric.agent.internal.heartbeat.ReconcileStatus;
+import io.wgfabric.agent.internal.heartbeat.StatusReporter;
 import io.wgfabric.agent.internal.metrics.NodeMetrics;
 import io.wgfabric.agent.internal.metrics.PeerStats;
 import io.wgfabric.agent.internal.metrics.TrafficCounter;
+import io.wgfabric.agent.internal.netmap.NetmapReceiver;
 import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.protocol.internal.BuildVersion;

@@ -1,7 +1,11 @@
 package io.wgfabric.agent.internal;
 
+import io.wgfabric.agent.internal.heartbeat.StatusReporter;
 import io.wgfabric.agent.internal.host.HostNetwork;
+import io.wgfabric.agent.internal.netmap.NetmapReceiver;
 import io.wgfabric.agent.internal.paths.PingProber;
+import io.wgfabric.agent.internal.reconcile.ReconcileLoop;
+import io.wgfabric.agent.internal.system.DaemonThreads;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.net.TunnelPath;
 import io.wgfabric.api.internal.net.TunnelStatus;
@@ -54,7 +58,7 @@ final class ProbeRunner {
         Netmap netmap = receiver.netmap();
         boolean inOverlay = netmap != null && netmap.pools().stream().anyMatch(pool -> pool.contains(probe.address()));
         if (inOverlay && running.size() < MAX_CONCURRENT && running.add(probe.id())) {
-            Agent.daemonThread(() -> run(probe), "fabric-probe").start();
+            DaemonThreads.create(() -> run(probe), "fabric-probe").start();
         }
     }
 

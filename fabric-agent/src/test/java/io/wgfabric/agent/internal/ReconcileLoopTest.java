@@ -189,8 +189,8 @@ class ReconcileLoopTest {
     }
 
     private static Member member(int number, NodePublicKeys keys) {
-        Instant joined = Instant.EPOCH.plusSeconds(number);
-        return peerMember(number, keys, addresses("198.18.0." + number), addresses("192.0.2." + number), joined, null);
+
+        return peerMember(number, keys, addresses("198.18.0." + number), addresses("192.0.2." + number), null);
     }
 
     /** A clock that advances instead of waiting. */

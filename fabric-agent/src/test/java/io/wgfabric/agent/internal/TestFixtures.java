@@ -24,7 +24,6 @@ import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.protocol.internal.crypto.PresharedKey;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -62,11 +61,10 @@ public final class TestFixtures {
             NodePublicKeys keys,
             List<Address> overlay,
             List<Address> underlay,
-            Instant joined,
             @Nullable KeyRotation rotation) {
         NodeName name = new NodeName("n" + id);
         NodeEndpoints endpoints = new NodeEndpoints(underlay, 51820, 51821);
-        return new Member(NodeId.of(id), name, NodeRole.PEER, overlay, keys, endpoints, joined, null, rotation);
+        return new Member(NodeId.of(id), name, NodeRole.PEER, overlay, keys, endpoints, null, rotation);
     }
 
     public static Netmap netmapOf(long revision, List<Prefix> pools, List<Member> members) {

@@ -1,11 +1,11 @@
 package io.wgfabric.cli.doctor;
 
 import io.wgfabric.agent.internal.AgentState;
-import io.wgfabric.agent.internal.NodeClientFactory;
 import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.internal.firewall.NftablesFirewall;
 import io.wgfabric.agent.internal.local.AgentApiClient;
 import io.wgfabric.agent.internal.local.LocalNodeStatus;
+import io.wgfabric.agent.internal.membership.NodeClientFactory;
 import io.wgfabric.agent.internal.underlay.ImportedServerDetector;
 import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.cli.doctor.ManagerHealthChecks.ManagerReport;

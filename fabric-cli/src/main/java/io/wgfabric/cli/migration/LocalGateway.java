@@ -1,8 +1,8 @@
 package io.wgfabric.cli.migration;
 
-import io.wgfabric.agent.internal.NodeClientFactory;
 import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.internal.local.AgentApiClient;
+import io.wgfabric.agent.internal.membership.NodeClientFactory;
 import io.wgfabric.agent.internal.settings.HostSettingsStore;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Prefix;

@@ -13,7 +13,6 @@ import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.cli.doctor.DiagnosticResult.Severity;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
-import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +35,6 @@ class TunnelCheckTest {
                 List.of(Address.parse("10.120.0." + number)),
                 new NodePublicKeys(key(number), key(number + 10)),
                 ENDPOINTS,
-                Instant.EPOCH,
                 null,
                 null);
     }

@@ -1,6 +1,7 @@
 package io.wgfabric.scale.dataplane;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeRole;
@@ -14,9 +15,12 @@ import io.wgfabric.simulation.internal.machine.Await;
 import io.wgfabric.simulation.internal.machine.ContinuousPing;
 import io.wgfabric.simulation.internal.machine.Durations;
 import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
+import io.wgfabric.simulation.internal.machine.TestFileUtils;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -25,16 +29,22 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Tests a rolling upgrade and rollback. Following the runbook, it upgrades node by node from this build to a later
  * version. The cluster has three managers and ten peers, and each peer pings the next throughout. {@code .ci/packages
  * repository} builds both packages.
+ *
+ * <p>The later version is this one with {@code .ci/next-version.patch}, which makes each kind of protocol change. Agents
+ * report their {@code os} in a new heartbeat field. At the next feature level, a new command stores it in the node, from
+ * where it reaches the netmap. The patch also rewords the audit message of a join.
  */
 @Tag("upgrade")
 final class RollingUpgradeTest {
     private static final Path PACKAGES = Path.of("../target/packages");
     private static final String NEXT_VERSION = "99.0.0";
+    private static final String REWORDED_MESSAGE = "joined under the name";
     private static final Duration PING_INTERVAL = Duration.ofMillis(100);
     private static final Duration WRITE_INTERVAL = Duration.ofMillis(200);
 
@@ -87,9 +97,26 @@ final class RollingUpgradeTest {
             first.runChecked(
                     "cp", first.local().dataDirectory().resolve("sealing.key").toString(), sealingKey.toString());
             int featureLevel = cluster.runCliJson("status").path("featureLevel").asInt();
-            measure("upgrade all nodes", cluster.peers(), () -> {
-                cluster.nodes().forEach(node -> switchVersion(node, newLauncher));
-                awaitVersion(NEXT_VERSION, FeatureLevels.LATEST);
+            assertFalse(first.runCli("audit", "--limit", "1000").contains(REWORDED_MESSAGE));
+            NodeDriver earlyPeer = cluster.peers().get(0);
+            measure("upgrade one peer, then the managers", cluster.peers(), () -> {
+                switchVersion(earlyPeer, newLauncher);
+                awaitNode(earlyPeer, "version", NEXT_VERSION);
+                for (NodeDriver manager : managers) {
+                    assertEquals(
+                            featureLevel,
+                            cluster.runCliJson("status").path("featureLevel").asInt());
+                    switchVersion(manager, newLauncher);
+                }
+                awaitNode(first, "os", "Linux");
+                cluster.peers().forEach(RollingUpgradeTest::awaitNewNetmapField);
+                assertNoRejectedNetmaps();
+            });
+            assertTrue(first.runCli("audit", "--limit", "1000").contains(REWORDED_MESSAGE));
+            first.runCli("audit", "--verify");
+            measure("upgrade the other peers", cluster.peers(), () -> {
+                cluster.peers().stream().skip(1).forEach(node -> switchVersion(node, newLauncher));
+                awaitVersion(NEXT_VERSION, FeatureLevels.LATEST + 1);
             });
             // The backup contains this peer's old keys, so after the restore it is unreachable until it rotates again.
             NodeDriver rotated = cluster.peers().get(0);
@@ -104,6 +131,31 @@ final class RollingUpgradeTest {
             });
             cluster.awaitMesh().requireComplete();
             System.out.println("Pings of the peer that rotated its keys after the backup: " + rotatedPeerPings.stop());
+        }
+    }
+
+    private void awaitNode(NodeDriver node, String field, String value) {
+        Await.until(
+                node + " to have the " + field + " " + value,
+                () -> cluster.restClient()
+                        .get("/v1/nodes/" + node)
+                        .path(field)
+                        .asString("")
+                        .equals(value));
+    }
+
+    /** An agent stores a netmap or delta only after it has verified the signature and the digest. */
+    private static void awaitNewNetmapField(NodeDriver peer) {
+        Await.until(peer + " to store the new netmap field", () -> {
+            String stored = TestFileUtils.read(peer.local().dataDirectory().resolve("netmap.jws"), 0);
+            String base = new String(Base64.getUrlDecoder().decode(stored.split("\\.", -1)[1]), StandardCharsets.UTF_8);
+            return (base + stored).contains("\"os\":\"Linux\"");
+        });
+    }
+
+    private void assertNoRejectedNetmaps() {
+        for (JsonNode node : cluster.restClient().get("/v1/nodes").required("items")) {
+            assertEquals(0, node.path("rejectedNetmaps").asInt(0), node::toString);
         }
     }
 

@@ -1,11 +1,11 @@
 package io.wgfabric.agent.internal.launcher;
 
 import io.wgfabric.agent.internal.Agent;
-import io.wgfabric.agent.internal.ClusterLeaveClient;
 import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.internal.dns.DnsConfigurator;
 import io.wgfabric.agent.internal.firewall.NftablesFirewall;
 import io.wgfabric.agent.internal.local.AgentApi;
+import io.wgfabric.agent.internal.membership.ClusterLeaveClient;
 import io.wgfabric.agent.internal.underlay.LocalSubnets;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.protocol.internal.local.LocalApiServer;

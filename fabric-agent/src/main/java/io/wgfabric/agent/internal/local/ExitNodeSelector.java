@@ -1,8 +1,8 @@
 package io.wgfabric.agent.internal.local;
 
-import io.wgfabric.agent.internal.DesiredTunnelStateFactory;
-import io.wgfabric.agent.internal.RouteConfigFactory;
 import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
+import io.wgfabric.agent.internal.desired.DesiredTunnelStateFactory;
+import io.wgfabric.agent.internal.desired.RouteConfigFactory;
 import io.wgfabric.agent.internal.firewall.NftablesFirewall;
 import io.wgfabric.agent.internal.firewall.OverlayTrafficLeakGuard;
 import io.wgfabric.agent.internal.settings.HostSettingsStore;

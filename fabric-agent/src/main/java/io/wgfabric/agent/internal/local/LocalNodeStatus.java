@@ -1,8 +1,8 @@
 package io.wgfabric.agent.internal.local;
 
 import io.wgfabric.agent.internal.AgentState;
-import io.wgfabric.agent.internal.DesiredTunnelStateFactory;
 import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
+import io.wgfabric.agent.internal.desired.DesiredTunnelStateFactory;
 import io.wgfabric.agent.internal.firewall.DropStatistics;
 import io.wgfabric.agent.internal.firewall.FirewallConflictDetector;
 import io.wgfabric.agent.internal.firewall.NftablesFirewall;

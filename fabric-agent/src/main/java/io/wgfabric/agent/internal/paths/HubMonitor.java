@@ -1,5 +1,6 @@
 package io.wgfabric.agent.internal.paths;
 
+import io.wgfabric.agent.internal.system.DaemonThreads;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.protocol.internal.netmap.Netmap;
@@ -29,12 +30,13 @@ final class HubMonitor implements AutoCloseable {
     private final Set<NodeId> inFlight = ConcurrentHashMap.newKeySet();
     private final Predicate<Address> answersPing;
     private final Runnable onChange;
-    private final ThreadPoolExecutor executor =
-            new ThreadPoolExecutor(0, MAX_CONCURRENT_PINGS, 1, TimeUnit.MINUTES, new SynchronousQueue<>(), task -> {
-                Thread thread = new Thread(task, "fabric-ping");
-                thread.setDaemon(true);
-                return thread;
-            });
+    private final ThreadPoolExecutor executor = new ThreadPoolExecutor(
+            0,
+            MAX_CONCURRENT_PINGS,
+            1,
+            TimeUnit.MINUTES,
+            new SynchronousQueue<>(),
+            task -> DaemonThreads.create(task, "fabric-ping"));
 
     private @Nullable NodeId selected;
     private boolean isPinging;

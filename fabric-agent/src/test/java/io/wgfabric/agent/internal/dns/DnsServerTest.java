@@ -31,7 +31,6 @@ import java.nio.ByteBuffer;
 import java.nio.channels.DatagramChannel;
 import java.security.SecureRandom;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -115,7 +114,6 @@ final class DnsServerTest {
                                 : List.of(endpoint(n).address(), Address.parse("fd00::" + n)),
                         keys,
                         underlay,
-                        Instant.EPOCH,
                         null,
                         null))
                 .toList();

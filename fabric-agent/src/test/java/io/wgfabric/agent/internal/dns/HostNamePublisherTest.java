@@ -23,7 +23,6 @@ import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
@@ -77,7 +76,6 @@ class HostNamePublisherTest {
                 overlay,
                 keys,
                 endpoints,
-                Instant.EPOCH,
                 null,
                 null);
     }

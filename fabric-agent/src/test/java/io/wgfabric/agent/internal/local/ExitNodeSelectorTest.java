@@ -20,7 +20,6 @@ import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.node.WireGuardKeys;
 import java.io.IOException;
-import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -36,8 +35,7 @@ class ExitNodeSelectorTest {
         List<Address> overlay = addresses("10.0.0." + id);
         NodePublicKeys keys = WireGuardKeys.generate().publicKeys();
         NodeEndpoints endpoints = new NodeEndpoints(addresses("192.0.2." + id), 51820, 51821);
-        return new Member(
-                NodeId.of(id), name, NodeRole.PEER, overlay, keys, endpoints, Instant.EPOCH, null, null, hub, routes);
+        return new Member(NodeId.of(id), name, NodeRole.PEER, overlay, keys, endpoints, null, null, hub, routes);
     }
 
     private static Netmap netmap(Topology topology) {

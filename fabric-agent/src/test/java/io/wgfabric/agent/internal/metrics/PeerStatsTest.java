@@ -86,7 +86,7 @@ class PeerStatsTest {
 
     private static Member member(long id) {
         NodePublicKeys keys = new NodePublicKeys(testKey(id), testKey(id == 2 ? 1 : 100 + id));
-        return peerMember(id, keys, addresses("10.0.0." + id), addresses("192.0.2." + id), Instant.EPOCH, null);
+        return peerMember(id, keys, addresses("10.0.0." + id), addresses("192.0.2." + id), null);
     }
 
     @Test

@@ -92,7 +92,6 @@ final class PathSelectorTest implements PeerConnectionManager.Listener {
                         51820,
                         51821,
                         reflexive == null ? null : new ReflexiveCandidate(Endpoint.parse(reflexive), true)),
-                START.minusSeconds(1000 - id),
                 null,
                 phase == null ? null : new KeyRotation(phase, START, Revision.ZERO));
     }

@@ -421,7 +421,6 @@ public final class GoldenFileFixtures {
                 List.of(Address.parse("10.8.0.2")),
                 new NodePublicKeys(key(9), key(9)),
                 NodeEndpoints.NONE,
-                TIME,
                 null,
                 null,
                 null,
@@ -504,23 +503,14 @@ public final class GoldenFileFixtures {
     private static Member peer(@Nullable Boolean hub, @Nullable List<Prefix> routes, @Nullable SortedSet<String> tags) {
         NodeName name = new NodeName("p7");
         List<Address> addresses = List.of(Address.parse("10.80.0.7"));
-        return new Member(
-                NODE, name, NodeRole.PEER, addresses, KEYS, ENDPOINTS, TIME, null, null, hub, routes, tags, null);
+        return new Member(NODE, name, NodeRole.PEER, addresses, KEYS, ENDPOINTS, null, null, hub, routes, tags, null);
     }
 
     private static Netmap netmap() {
         List<Address> addresses = List.of(Address.parse("10.80.0.1"), Address.parse("fd00:80::1"));
         KeyRotation rotation = new KeyRotation(KeyRotation.Phase.MOVE_OUT, TIME, new Revision(40));
         Member manager = new Member(
-                NODE,
-                new NodeName("m1"),
-                NodeRole.MGMT,
-                addresses,
-                KEYS,
-                ENDPOINTS,
-                TIME,
-                "m1.example.net:7443",
-                rotation);
+                NODE, new NodeName("m1"), NodeRole.MGMT, addresses, KEYS, ENDPOINTS, "m1.example.net:7443", rotation);
         Member peer = new Member(
                 NodeId.of(9),
                 new NodeName("p1"),
@@ -528,7 +518,6 @@ public final class GoldenFileFixtures {
                 List.of(Address.parse("10.80.0.2")),
                 new NodePublicKeys(key(4), key(5)),
                 new NodeEndpoints(List.of(), 51820, 51821),
-                LATER,
                 null,
                 null);
         return new Netmap(CLUSTER, 2, REVISION, 1420, POOLS, List.of(manager, peer));

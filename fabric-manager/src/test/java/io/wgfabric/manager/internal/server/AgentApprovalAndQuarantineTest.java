@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.internal.Agent;
-import io.wgfabric.agent.internal.NodeClientFactory;
+import io.wgfabric.agent.internal.membership.NodeClientFactory;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.wire.JoinResponse;

@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.internal.CertificateRenewer;
-import io.wgfabric.agent.internal.NodeClientFactory;
+import io.wgfabric.agent.internal.membership.CertificateRenewer;
+import io.wgfabric.agent.internal.membership.NodeClientFactory;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;

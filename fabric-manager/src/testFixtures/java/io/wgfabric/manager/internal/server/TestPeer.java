@@ -2,8 +2,8 @@ package io.wgfabric.manager.internal.server;
 
 import static org.awaitility.Awaitility.await;
 
-import io.wgfabric.agent.internal.NodeClientFactory;
-import io.wgfabric.agent.internal.VerifiedNetmapStore;
+import io.wgfabric.agent.internal.membership.NodeClientFactory;
+import io.wgfabric.agent.internal.netmap.VerifiedNetmapStore;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.core.internal.manager.ClusterKeyring;

@@ -2,10 +2,10 @@ package io.wgfabric.peer.internal.node;
 
 import io.netty.util.NetUtil;
 import io.wgfabric.agent.internal.Agent;
-import io.wgfabric.agent.internal.ClusterLeaveClient;
 import io.wgfabric.agent.internal.dns.InProcessResolver;
 import io.wgfabric.agent.internal.host.TunnelView;
 import io.wgfabric.agent.internal.local.AgentApi;
+import io.wgfabric.agent.internal.membership.ClusterLeaveClient;
 import io.wgfabric.agent.internal.settings.HostSettingsStore;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;

@@ -82,8 +82,7 @@ final class CallerResolverTest {
                 PrivateKey.generate(new SecureRandom()).publicKey());
         var endpoints = new NodeEndpoints(List.of(), 51820, 51821);
         return netmap(
-                List.of(new Member(
-                        node.id(), NAME, NodeRole.PEER, List.of(ADDRESS), keys, endpoints, Instant.EPOCH, null, null)),
+                List.of(new Member(node.id(), NAME, NodeRole.PEER, List.of(ADDRESS), keys, endpoints, null, null)),
                 null);
     }
 

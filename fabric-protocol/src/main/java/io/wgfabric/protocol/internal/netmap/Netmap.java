@@ -33,8 +33,6 @@ import io.wgfabric.protocol.internal.access.PacketFilterCompiler;
 import io.wgfabric.protocol.internal.access.TrafficSourceOrDestination;
 import io.wgfabric.protocol.internal.crypto.CaCertificate;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -253,7 +251,6 @@ public record Netmap(
      * A node's entry in the netmap.
      *
      * @param addresses see {@link Node#usableAddresses()}
-     * @param joined the join time, with millisecond precision; the newer node of a pair initiates the handshake
      * @param api the REST API address of a manager
      * @param hub whether the node was explicitly made a hub or not; null for its role's default
      * @param routes the subnets currently routed to the node; null if there are none
@@ -267,7 +264,7 @@ public record Netmap(
             List<Address> addresses,
             NodePublicKeys keys,
             NodeEndpoints endpoints,
-            Instant joined,
+
             @Nullable String api,
             @Nullable KeyRotation rotation,
             @Nullable Boolean hub,
@@ -281,7 +278,7 @@ public record Netmap(
             addresses = List.copyOf(addresses);
             Objects.requireNonNull(keys);
             Objects.requireNonNull(endpoints);
-            Objects.requireNonNull(joined);
+
             routes = routes == null ? null : List.copyOf(routes);
         }
 
@@ -292,12 +289,11 @@ public record Netmap(
                 List<Address> addresses,
                 NodePublicKeys keys,
                 NodeEndpoints endpoints,
-                Instant joined,
                 @Nullable String api,
                 @Nullable KeyRotation rotation,
                 @Nullable Boolean hub,
                 @Nullable List<Prefix> routes) {
-            this(id, name, role, addresses, keys, endpoints, joined, api, rotation, hub, routes, null, null);
+            this(id, name, role, addresses, keys, endpoints, api, rotation, hub, routes, null, null);
         }
 
         public Member(
@@ -307,10 +303,9 @@ public record Netmap(
                 List<Address> addresses,
                 NodePublicKeys keys,
                 NodeEndpoints endpoints,
-                Instant joined,
                 @Nullable String api,
                 @Nullable KeyRotation rotation) {
-            this(id, name, role, addresses, keys, endpoints, joined, api, rotation, null, null);
+            this(id, name, role, addresses, keys, endpoints, api, rotation, null, null);
         }
 
         static Member of(Node node, Set<String> policyTags) {
@@ -327,7 +322,6 @@ public record Netmap(
                     node.usableAddresses(),
                     node.keys(),
                     node.endpoints(),
-                    node.joined().truncatedTo(ChronoUnit.MILLIS),
                     node.services() == null ? null : node.services().api(),
                     node.rotation(),
                     node.routing().bypassed() ? Boolean.FALSE : node.routing().hub(),
@@ -379,7 +373,6 @@ public record Netmap(
                             addresses,
                             keys,
                             endpoints,
-                            joined,
                             api,
                             rotation,
                             hub,
@@ -389,8 +382,7 @@ public record Netmap(
         }
 
         public Member withEndpoints(NodeEndpoints moved) {
-            return new Member(
-                    id, name, role, addresses, keys, moved, joined, api, rotation, hub, routes, tags, gateway);
+            return new Member(id, name, role, addresses, keys, moved, api, rotation, hub, routes, tags, gateway);
         }
 
         private boolean belongsToTenant() {
@@ -436,19 +428,7 @@ public record Netmap(
         /** Returns whether another member equals this one, apart from its keys and the state of their rotation. */
         public boolean equalsIgnoringKeys(Member other) {
             return other.equals(new Member(
-                    id,
-                    name,
-                    role,
-                    addresses,
-                    other.keys,
-                    endpoints,
-                    joined,
-                    api,
-                    other.rotation,
-                    hub,
-                    routes,
-                    tags,
-                    gateway));
+                    id, name, role, addresses, other.keys, endpoints, api, other.rotation, hub, routes, tags, gateway));
         }
 
         /** Returns whether this member's key rotation waits for its peers to move to another interface. */

@@ -51,7 +51,6 @@ final class TestNetmaps {
                         Address.parse("fd77:1::" + (1 + number))),
                 new NodePublicKeys(key(number, version, 1), key(number, version, 2)),
                 new NodeEndpoints(List.of(Address.parse("192.0.2.17")), 51820, 51821),
-                Instant.parse("2026-03-01T12:00:00.123Z"),
                 null,
                 null);
     }

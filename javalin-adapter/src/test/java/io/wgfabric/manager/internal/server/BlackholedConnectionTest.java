@@ -3,7 +3,7 @@ package io.wgfabric.manager.internal.server;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.wgfabric.agent.internal.NodeClientFactory;
+import io.wgfabric.agent.internal.membership.NodeClientFactory;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import java.io.IOException;

@@ -109,7 +109,6 @@ class NativeCryptoInstallerTest {
                 List.of(Address.parse("100.64." + number / 250 + "." + (1 + number % 250))),
                 new NodePublicKeys(key(2 * number), key(2 * number + 1)),
                 new NodeEndpoints(List.of(Address.parse("192.0.2.17")), 51820, 51821),
-                Instant.EPOCH,
                 null,
                 null);
     }

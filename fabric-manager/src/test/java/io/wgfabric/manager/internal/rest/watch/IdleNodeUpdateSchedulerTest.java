@@ -60,7 +60,6 @@ class IdleNodeUpdateSchedulerTest {
                         List.of(),
                         keys,
                         new NodeEndpoints(List.of(), 51820, 51821),
-                        Instant.EPOCH,
                         null,
                         phase == null ? null : new KeyRotation(phase, Instant.EPOCH, new Revision(1))));
     }

@@ -1,4 +1,4 @@
-package io.wgfabric.agent.internal;
+package io.wgfabric.agent.internal.netmap;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

@@ -1,6 +1,7 @@
-package io.wgfabric.agent.internal;
+package io.wgfabric.agent.internal.membership;
 
 import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
+import io.wgfabric.agent.internal.desired.RouteConfigFactory;
 import io.wgfabric.agent.internal.dns.DnsConfigurator;
 import io.wgfabric.agent.internal.firewall.FirewallAllowRules;
 import io.wgfabric.agent.internal.firewall.ForwardingConfigurator;
@@ -9,6 +10,7 @@ import io.wgfabric.agent.internal.firewall.NftablesFirewall;
 import io.wgfabric.agent.internal.firewall.OverlayTrafficLeakGuard;
 import io.wgfabric.agent.internal.firewall.PacketFilter;
 import io.wgfabric.agent.internal.firewall.PortSharingRules;
+import io.wgfabric.agent.internal.gateway.AgentlessDeviceGateway;
 import io.wgfabric.agent.internal.settings.HostSettingsStore;
 import io.wgfabric.agent.internal.wireguard.RouteConfig;
 import io.wgfabric.agent.internal.wireguard.WireGuardBackend;

@@ -1,4 +1,4 @@
-package io.wgfabric.agent.internal;
+package io.wgfabric.agent.internal.membership;
 
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
@@ -46,7 +46,7 @@ public final class NodeClientFactory {
     }
 
     /** Returns the managers' overlay addresses, unless the operating system has no route to them. */
-    static List<String> overlayApis(IdentityStore.Identity identity, Netmap netmap) {
+    public static List<String> overlayApis(IdentityStore.Identity identity, Netmap netmap) {
         return identity.runsInUserspace() ? List.of() : netmap.managerOverlayApis();
     }
 

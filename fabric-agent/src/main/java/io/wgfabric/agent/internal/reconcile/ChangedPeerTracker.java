@@ -1,4 +1,4 @@
-package io.wgfabric.agent.internal;
+package io.wgfabric.agent.internal.reconcile;
 
 import io.wgfabric.agent.internal.paths.PathCoordinator;
 import io.wgfabric.agent.internal.system.ReconcileScheduler;

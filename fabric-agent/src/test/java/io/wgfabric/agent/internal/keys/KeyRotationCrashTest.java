@@ -1,4 +1,4 @@
-package io.wgfabric.agent.internal;
+package io.wgfabric.agent.internal.keys;
 
 import static io.wgfabric.agent.internal.TestFixtures.addresses;
 import static io.wgfabric.agent.internal.TestFixtures.netmapOf;
@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.agent.internal.TestFixtures;
+import io.wgfabric.agent.internal.desired.DesiredTunnelStateFactory;
 import io.wgfabric.agent.internal.paths.PeerPath;
 import io.wgfabric.agent.internal.wireguard.DesiredWireGuardState;
 import io.wgfabric.agent.internal.wireguard.FakeWireGuardBackend;
@@ -141,7 +143,7 @@ class KeyRotationCrashTest {
 
         private static Member member(int number, NodePublicKeys keys, @Nullable KeyRotation rotation) {
             List<Address> overlay = addresses("100.64.0." + number);
-            return peerMember(number, keys, overlay, addresses("192.0.2." + number), NOW.plusSeconds(number), rotation);
+            return peerMember(number, keys, overlay, addresses("192.0.2." + number), rotation);
         }
 
         void start() {
@@ -342,13 +344,13 @@ class KeyRotationCrashTest {
 
         private void publish(SimulatedAgent node) {
             Member member = netmap.member(node.id).orElseThrow();
-            Phase phase = DesiredTunnelStateFactory.phase(member);
-            if (phase == null || phase != DesiredTunnelStateFactory.phase(node.self())) {
+            Phase phase = KeySelector.phase(member);
+            if (phase == null || phase != KeySelector.phase(node.self())) {
                 return;
             }
             for (InterfaceSlot slot : InterfaceSlot.values()) {
                 PrivateKey next = node.stored.next(slot);
-                if (next != null && phase == DesiredTunnelStateFactory.rekeyPhase(slot)) {
+                if (next != null && phase == KeySelector.rekeyPhase(slot)) {
                     NodePublicKeys keys = member.keys().withKey(slot, next.publicKey(), generation);
                     updateMember(member, slot == InterfaceSlot.SPARE ? Phase.READY : Phase.MOVE_BACK, keys);
                     advanceReadyNodes();
@@ -357,10 +359,9 @@ class KeyRotationCrashTest {
         }
 
         private void advanceReadyNodes() {
-            if (netmap.members().stream()
-                    .noneMatch(other -> DesiredTunnelStateFactory.phase(other) == Phase.REKEY_SPARE)) {
+            if (netmap.members().stream().noneMatch(other -> KeySelector.phase(other) == Phase.REKEY_SPARE)) {
                 netmap.members().stream()
-                        .filter(other -> DesiredTunnelStateFactory.phase(other) == Phase.READY)
+                        .filter(other -> KeySelector.phase(other) == Phase.READY)
                         .forEach(other -> updateMember(other, Phase.MOVE_OUT, null));
             }
         }

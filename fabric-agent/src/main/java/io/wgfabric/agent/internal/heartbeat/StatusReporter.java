@@ -1,12 +1,14 @@
-package io.wgfabric.agent.internal;
+package io.wgfabric.agent.internal.heartbeat;
 
 import io.wgfabric.agent.internal.firewall.PacketFilterStatus;
-import io.wgfabric.agent.internal.heartbeat.DataPlaneHealth;
-import io.wgfabric.agent.internal.heartbeat.IdleHeartbeatSuppressor;
-import io.wgfabric.agent.internal.heartbeat.ReconcileStatus;
+import io.wgfabric.agent.internal.gateway.AgentlessDeviceGateway;
+import io.wgfabric.agent.internal.keys.KeyRotator;
+import io.wgfabric.agent.internal.membership.CertificateRenewer;
 import io.wgfabric.agent.internal.metrics.PeerStatusSampler;
+import io.wgfabric.agent.internal.netmap.NetmapReceiver;
 import io.wgfabric.agent.internal.paths.PathCoordinator;
 import io.wgfabric.agent.internal.routing.SubnetReachabilityChecker;
+import io.wgfabric.agent.internal.system.DaemonThreads;
 import io.wgfabric.api.ApiProblemType;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
@@ -45,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  * Sends this node's status to the managers in heartbeats. Also runs related periodic work, such as certificate renewal.
  * All requests run on the reporter thread; the methods that the reconcile thread calls never block.
  */
-final class StatusReporter {
+public final class StatusReporter {
     private static final Logger LOGGER = System.getLogger(StatusReporter.class.getName());
 
     /** The number of heartbeats before another manager is chosen to receive heartbeat copies (30 minutes). */
@@ -103,7 +105,7 @@ final class StatusReporter {
     private boolean heartbeatScheduled;
 
     /** @param executor a single-threaded executor; shutting it down stops the reports */
-    StatusReporter(
+    public StatusReporter(
             NodeId node,
             Supplier<String> backend,
             ControlPlaneClient client,
@@ -129,10 +131,10 @@ final class StatusReporter {
         startedAt = clock.instant();
         suppressor = new IdleHeartbeatSuppressor(receiver::timing);
         health = new DataPlaneHealth(
-                clock, task -> Agent.daemonThread(task, "fabric-probe").start(), this::reachesPeer);
+                clock, task -> DaemonThreads.create(task, "fabric-probe").start(), this::reachesPeer);
     }
 
-    void start() {
+    public void start() {
         paths.onRelayChange(() -> executor.execute(this::onRelayChange));
         executor.execute(this::runPeriodically);
     }
@@ -145,7 +147,7 @@ final class StatusReporter {
     }
 
     /** Handles a new connection to a manager. Sends a heartbeat now if heartbeats are being skipped. */
-    void onStreamOpened() {
+    public void onStreamOpened() {
         paths.verifyRelays();
         executor.execute(() -> {
             if (suppressor.isIdle()) {
@@ -154,7 +156,7 @@ final class StatusReporter {
         });
     }
 
-    DataPlaneHealth health() {
+    public DataPlaneHealth health() {
         return health;
     }
 
@@ -172,7 +174,7 @@ final class StatusReporter {
                         .anyMatch(peer -> paths.ping(peer.addresses().get(0)));
     }
 
-    ReconcileStatus status() {
+    public ReconcileStatus status() {
         return status;
     }
 
@@ -180,14 +182,14 @@ final class StatusReporter {
      * Returns the time of the last contact with a manager. Heartbeats and the watch stream both count. Null before the
      * first contact.
      */
-    @Nullable Instant lastContact() {
+    public @Nullable Instant lastContact() {
         return lastContact;
     }
 
     /**
      * Sets the status for the next heartbeat. Sends it at once if a key rotation or a gateway key fetch depends on it.
      */
-    void report(ReconcileStatus current, boolean rotating) {
+    public void report(ReconcileStatus current, boolean rotating) {
         boolean newlyConverged = rotating && status.converged().isBefore(current.converged());
         StateVersion previous = status.applied();
         status = current;
@@ -199,7 +201,7 @@ final class StatusReporter {
     }
 
     /** Handles an IP address change of this host or a manager. Reconnects and sends a heartbeat immediately. */
-    void onAddressChange() {
+    public void onAddressChange() {
         executor.execute(() -> {
             endpoints.invalidateAddresses();
             client.reconnect();
@@ -208,11 +210,11 @@ final class StatusReporter {
         });
     }
 
-    void setFilterStatus(PacketFilterStatus current) {
+    public void setFilterStatus(PacketFilterStatus current) {
         filterStatus = current;
     }
 
-    PacketFilterStatus filterStatus() {
+    public PacketFilterStatus filterStatus() {
         return filterStatus;
     }
 

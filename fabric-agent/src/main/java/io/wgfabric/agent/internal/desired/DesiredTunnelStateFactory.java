@@ -1,6 +1,8 @@
-package io.wgfabric.agent.internal;
+package io.wgfabric.agent.internal.desired;
 
 import io.wgfabric.agent.internal.firewall.ForwardingConfigurator;
+import io.wgfabric.agent.internal.keys.KeySelector;
+import io.wgfabric.agent.internal.keys.PresharedKeyCache;
 import io.wgfabric.agent.internal.paths.PathCoordinator;
 import io.wgfabric.agent.internal.paths.PeerPath;
 import io.wgfabric.agent.internal.wireguard.DesiredPeer;
@@ -10,10 +12,8 @@ import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.state.KeyRotation;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.protocol.internal.crypto.PresharedKey;
-import io.wgfabric.protocol.internal.crypto.PrivateKey;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.node.WireGuardKeys;
@@ -39,7 +39,7 @@ public final class DesiredTunnelStateFactory {
      * @param excluded see {@link RouteConfigFactory#loadExcludedRanges}
      * @param psk looks up the PSK that two nodes share, or null if it is unknown
      */
-    record LocalContext(
+    public record LocalContext(
             Map<NodeId, PeerPath> paths,
             @Nullable NodeId hub,
             int mtu,
@@ -54,7 +54,7 @@ public final class DesiredTunnelStateFactory {
         return of(netmap, self, keys, new LocalContext(Map.of(), hub, netmap.mtu(), excluded, null, pair -> null));
     }
 
-    static DesiredWireGuardState of(Netmap netmap, Member self, WireGuardKeys keys, LocalContext context) {
+    public static DesiredWireGuardState of(Netmap netmap, Member self, WireGuardKeys keys, LocalContext context) {
 
         RoutePlan routes = new RoutePlan(netmap, self, context.hub(), context.excluded(), context.exit());
         Map<NodeId, Set<Prefix>> allowedIps = routes.allowedIpsByPeer();
@@ -93,40 +93,8 @@ public final class DesiredTunnelStateFactory {
         // The phase that installs a new key starts once all online nodes have left the interface.
         KeyRotation.Phase switchPhase =
                 slot == InterfaceSlot.MAIN ? KeyRotation.Phase.MOVE_BACK : KeyRotation.Phase.REKEY_SPARE;
-        return new InterfaceKeyAndPort(key(self, keys, slot), self.endpoints().port(slot), phase(self) == switchPhase);
-    }
-
-    /**
-     * Returns the private key to configure on a WireGuard interface. This is normally the key that matches the netmap.
-     * The spare slot gets its next key before publication, because no peer uses it yet. The main slot does not:
-     * changing its key ends its sessions, and if the rotation were then aborted, peers would move back to sessions that
-     * still look alive to them.
-     */
-    static PrivateKey key(Member self, WireGuardKeys keys, InterfaceSlot slot) {
-        PrivateKey next = keys.next(slot);
-        if (next == null) {
-            return keys.current(slot);
-        }
-        boolean published = self.keys().key(slot).equals(next.publicKey());
-        boolean slotUnused = slot == InterfaceSlot.SPARE && phase(self) == KeyRotation.Phase.REKEY_SPARE;
-        return published || slotUnused ? next : keys.current(slot);
-    }
-
-    static KeyRotation.Phase rekeyPhase(InterfaceSlot slot) {
-        return slot == InterfaceSlot.MAIN ? KeyRotation.Phase.REKEY_MAIN : KeyRotation.Phase.REKEY_SPARE;
-    }
-
-    static KeyRotation.@Nullable Phase phase(Member self) {
-        return self.rotation() == null ? null : self.rotation().phase();
-    }
-
-    /**
-     * Returns whether this node lacks the private key for one of its public keys. Always false during a key rotation.
-     */
-    static boolean isMissingKeys(Member self, WireGuardKeys keys) {
-        Set<PublicKey> held = keys.allPublic();
-        return self.rotation() == null
-                && !held.containsAll(Set.of(self.keys().main(), self.keys().spare()));
+        return new InterfaceKeyAndPort(
+                KeySelector.key(self, keys, slot), self.endpoints().port(slot), KeySelector.phase(self) == switchPhase);
     }
 
     /**
@@ -143,7 +111,7 @@ public final class DesiredTunnelStateFactory {
         if (pair.generation() == 0) {
             return PresharedKey.NONE;
         }
-        return key(self, keys, slot).publicKey().equals(pair.ownKey()) ? pskLookup.apply(pair) : null;
+        return KeySelector.key(self, keys, slot).publicKey().equals(pair.ownKey()) ? pskLookup.apply(pair) : null;
     }
 
     private static DesiredPeer peer(

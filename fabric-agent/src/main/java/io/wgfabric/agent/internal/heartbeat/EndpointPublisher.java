@@ -1,5 +1,6 @@
-package io.wgfabric.agent.internal;
+package io.wgfabric.agent.internal.heartbeat;
 
+import io.wgfabric.agent.internal.desired.RouteConfigFactory;
 import io.wgfabric.agent.internal.system.AgentClock;
 import io.wgfabric.agent.internal.underlay.EndpointDiscovery;
 import io.wgfabric.agent.internal.underlay.LocalNetworkMonitor;
@@ -33,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * Reports this host's WireGuard endpoints to the managers. On a manager, it only tracks the local addresses, and the
  * server process publishes the endpoints. Confined to the reporter thread.
  */
-final class EndpointPublisher {
+public final class EndpointPublisher {
     private static final Logger LOGGER = System.getLogger(EndpointPublisher.class.getName());
 
     /** The delay after which changed endpoints are read again, to confirm them. */
@@ -60,7 +61,7 @@ final class EndpointPublisher {
 
     private @Nullable LogMessageThrottle ipv6Backoff;
 
-    EndpointPublisher(
+    public EndpointPublisher(
             IdentityStore store,
             ControlPlaneClient client,
             LocalNetworkMonitor networks,

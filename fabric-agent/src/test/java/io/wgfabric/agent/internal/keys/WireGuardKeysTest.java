@@ -1,4 +1,4 @@
-package io.wgfabric.agent.internal;
+package io.wgfabric.agent.internal.keys;
 
 import static io.wgfabric.agent.internal.TestFixtures.peerMember;
 import static io.wgfabric.agent.internal.TestFixtures.upInterface;
@@ -29,7 +29,7 @@ class WireGuardKeysTest {
 
     private static Member self(NodePublicKeys published, @Nullable Phase phase) {
         KeyRotation rotation = phase == null ? null : new KeyRotation(phase, Instant.EPOCH, new Revision(1));
-        return peerMember(1, published, List.of(), List.of(), Instant.EPOCH, rotation);
+        return peerMember(1, published, List.of(), List.of(), rotation);
     }
 
     private static ObservedInterfaceState slot(@Nullable PrivateKey key) {

@@ -1,4 +1,4 @@
-package io.wgfabric.agent.internal;
+package io.wgfabric.agent.internal.membership;
 
 import io.wgfabric.agent.internal.system.ReconcileScheduler;
 import io.wgfabric.api.common.NodeRole;
@@ -133,7 +133,7 @@ public final class CertificateRenewer {
     }
 
     /** Returns whether this node is waiting for its turn to request a certificate from a new CA. */
-    synchronized boolean isCaSwitchPending() {
+    public synchronized boolean isCaSwitchPending() {
         return caSwitchTime != null;
     }
 

@@ -1,4 +1,4 @@
-package io.wgfabric.agent.internal;
+package io.wgfabric.agent.internal.keys;
 
 import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
 import io.wgfabric.api.CommandRejection.Reason;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * Performs this node's part of a WireGuard key rotation. It generates, persists and publishes the new keys. The
  * reconcile thread advances the rotation, and all requests run on the reporter thread.
  */
-final class KeyRotator {
+public final class KeyRotator {
     private static final Logger LOGGER = System.getLogger(KeyRotator.class.getName());
 
     private final LocalNodeStore store;
@@ -37,7 +37,8 @@ final class KeyRotator {
     private final AtomicBoolean publishing = new AtomicBoolean();
     private volatile WireGuardKeys keys;
 
-    KeyRotator(LocalNodeStore store, ControlPlaneClient client, ScheduledExecutorService executor) throws IOException {
+    public KeyRotator(LocalNodeStore store, ControlPlaneClient client, ScheduledExecutorService executor)
+            throws IOException {
         this.store = store;
         this.client = client;
         this.executor = executor;
@@ -45,7 +46,7 @@ final class KeyRotator {
     }
 
     /** Returns the current keys. Thread-safe. */
-    WireGuardKeys keys() {
+    public WireGuardKeys keys() {
         return keys;
     }
 
@@ -53,7 +54,7 @@ final class KeyRotator {
      * Advances the key rotation by one step. New keys are persisted before use, so that a restarted agent recognizes
      * every key on its interfaces.
      */
-    void advance(Member self, ObservedWireGuardState actual) throws IOException {
+    public void advance(Member self, ObservedWireGuardState actual) throws IOException {
         WireGuardKeys updated = keysForPhase(keys, self, actual, () -> PrivateKey.generate(new SecureRandom()));
         if (!updated.equals(keys)) {
             store.keyStore().saveKeys(updated);
@@ -65,10 +66,10 @@ final class KeyRotator {
      * Sends this node's new public key to a manager during a key rotation, without blocking. Call it on every pass that
      * has no changes to apply, which also retries a failed request.
      */
-    void publishNextKey(Member self, ObservedWireGuardState actual) {
+    public void publishNextKey(Member self, ObservedWireGuardState actual) {
         for (InterfaceSlot slot : InterfaceSlot.values()) {
             PrivateKey next = keys.next(slot);
-            boolean rekeying = DesiredTunnelStateFactory.phase(self) == DesiredTunnelStateFactory.rekeyPhase(slot);
+            boolean rekeying = KeySelector.phase(self) == KeySelector.rekeyPhase(slot);
             boolean ready = slot == InterfaceSlot.MAIN
                     || (next != null
                             && Objects.equals(next.publicKey(), actual.spare().publicKey()));
@@ -97,8 +98,8 @@ final class KeyRotator {
      * Requests a key rotation if this node has lost a private key. The netmap then lists a public key that the node
      * cannot use, for example after a restore.
      */
-    void rotateIfKeysMissing(@Nullable Member self) {
-        if (self != null && DesiredTunnelStateFactory.isMissingKeys(self, keys)) {
+    public void rotateIfKeysMissing(@Nullable Member self) {
+        if (self != null && KeySelector.isMissingKeys(self, keys)) {
             LOGGER.log(Level.WARNING, "A WireGuard private key of this node is missing; requesting a key rotation");
             client.call("POST", "/v1/nodes/" + self.id() + "/rotate", null, Void.class);
         }
@@ -114,7 +115,7 @@ final class KeyRotator {
         WireGuardKeys result = keys;
         for (InterfaceSlot slot : InterfaceSlot.values()) {
             PrivateKey key = keys.next(slot);
-            boolean rekeying = DesiredTunnelStateFactory.phase(self) == DesiredTunnelStateFactory.rekeyPhase(slot);
+            boolean rekeying = KeySelector.phase(self) == KeySelector.rekeyPhase(slot);
             if (key == null) {
                 result = rekeying ? result.withNext(slot, keyGenerator.get()) : result;
             } else if (self.keys().key(slot).equals(key.publicKey())) {

@@ -1,5 +1,7 @@
-package io.wgfabric.agent.internal;
+package io.wgfabric.agent.internal.netmap;
 
+import io.wgfabric.agent.internal.membership.CertificateRenewer;
+import io.wgfabric.agent.internal.membership.NodeClientFactory;
 import io.wgfabric.api.ApiProblemType;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
@@ -24,7 +26,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Receives netmaps and this node's membership status from the managers. Readable from any thread. */
-final class NetmapReceiver implements AutoCloseable {
+public final class NetmapReceiver implements AutoCloseable {
     private static final Logger LOGGER = System.getLogger(NetmapReceiver.class.getName());
 
     private final NodeId node;
@@ -43,7 +45,7 @@ final class NetmapReceiver implements AutoCloseable {
     private volatile Consumer<ProbeInstruction> probeListener = instruction -> {};
 
     /** @param onChange called when the netmap changes, or the node is quarantined or removed */
-    NetmapReceiver(
+    public NetmapReceiver(
             IdentityStore.Identity identity,
             VerifiedNetmapStore netmapStore,
             ControlPlaneClient client,
@@ -59,7 +61,7 @@ final class NetmapReceiver implements AutoCloseable {
     }
 
     /** Loads the stored netmap. Its managers are tried after the preferred ones, which may no longer exist. */
-    void restore(SignedNetmap stored, List<String> preferredManagers) {
+    public void restore(SignedNetmap stored, List<String> preferredManagers) {
         try {
             NetmapVerifier.RestoreResult result = netmapStore.restore(stored);
             if (result.error() != null) {
@@ -77,14 +79,14 @@ final class NetmapReceiver implements AutoCloseable {
         }
     }
 
-    void start() {
+    public void start() {
         watch.start();
     }
 
     /**
      * Reopens the watch stream on a new connection. Call this after the client certificate or an address has changed.
      */
-    void reopen() {
+    public void reopen() {
         watch.reopen();
     }
 
@@ -93,29 +95,29 @@ final class NetmapReceiver implements AutoCloseable {
         watch.close();
     }
 
-    @Nullable Netmap netmap() {
+    public @Nullable Netmap netmap() {
         return netmap;
     }
 
-    Netmap.@Nullable Member self() {
+    public Netmap.@Nullable Member self() {
         Netmap current = netmap;
         return current == null ? null : current.member(node).orElse(null);
     }
 
-    @Nullable VerifiedNetmap verified() {
+    public @Nullable VerifiedNetmap verified() {
         return netmapStore.current();
     }
 
-    long rejectedCount() {
+    public long rejectedCount() {
         return netmapStore.rejectedCount();
     }
 
-    long streamCount() {
+    public long streamCount() {
         return watch.streamCount();
     }
 
     /** Returns the ID of the open watch stream. IDs count up from 1; 0 means that none is open. */
-    long currentStream() {
+    public long currentStream() {
         return watch.currentStream();
     }
 
@@ -124,23 +126,23 @@ final class NetmapReceiver implements AutoCloseable {
         return watch.timing();
     }
 
-    void onStream(Runnable listener) {
+    public void onStream(Runnable listener) {
         onStream = listener;
     }
 
-    void setProbeListener(Consumer<ProbeInstruction> listener) {
+    public void setProbeListener(Consumer<ProbeInstruction> listener) {
         probeListener = listener;
     }
 
-    boolean isQuarantined() {
+    public boolean isQuarantined() {
         return quarantineReason != null;
     }
 
-    @Nullable String quarantineReason() {
+    public @Nullable String quarantineReason() {
         return quarantineReason;
     }
 
-    @Nullable String removalReason() {
+    public @Nullable String removalReason() {
         return removalReason;
     }
 

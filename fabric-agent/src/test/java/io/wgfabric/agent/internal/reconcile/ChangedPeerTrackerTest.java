@@ -1,12 +1,12 @@
-package io.wgfabric.agent.internal;
+package io.wgfabric.agent.internal.reconcile;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.internal.ChangedPeerTracker.ActivityCounters;
-import io.wgfabric.agent.internal.ChangedPeerTracker.PeerSubset;
+import io.wgfabric.agent.internal.reconcile.ChangedPeerTracker.ActivityCounters;
+import io.wgfabric.agent.internal.reconcile.ChangedPeerTracker.PeerSubset;
 import io.wgfabric.agent.internal.system.ReconcileScheduler;
 import io.wgfabric.agent.internal.wireguard.InterfaceCounters;
 import io.wgfabric.api.common.ClusterId;
@@ -23,7 +23,6 @@ import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import java.nio.ByteBuffer;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -57,7 +56,6 @@ class ChangedPeerTrackerTest {
                 List.of(Address.parse("10.9." + number / 256 + "." + number % 256)),
                 new NodePublicKeys(key(2 * number), key(2 * number + 1)),
                 new NodeEndpoints(List.of(Address.parse("198.18." + number / 256 + "." + number % 256)), 51820, 51821),
-                Instant.EPOCH.plusSeconds(number),
                 null,
                 null,
                 null,
@@ -143,18 +141,8 @@ class ChangedPeerTrackerTest {
 
     private void replace(Member old, List<Address> addresses, NodePublicKeys keys) {
         members.removeIf(member -> member.id().equals(old.id()));
-        members.add(new Member(
-                old.id(),
-                old.name(),
-                old.role(),
-                addresses,
-                keys,
-                old.endpoints(),
-                old.joined(),
-                null,
-                null,
-                null,
-                null));
+        members.add(
+                new Member(old.id(), old.name(), old.role(), addresses, keys, old.endpoints(), null, null, null, null));
     }
 
     @Test

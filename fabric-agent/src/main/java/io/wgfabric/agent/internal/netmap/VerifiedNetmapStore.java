@@ -1,4 +1,4 @@
-package io.wgfabric.agent.internal;
+package io.wgfabric.agent.internal.netmap;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
@@ -96,7 +96,7 @@ public final class VerifiedNetmapStore {
      *
      * @throws CryptoException if no part of it can be verified
      */
-    synchronized NetmapVerifier.RestoreResult restore(SignedNetmap stored) {
+    public synchronized NetmapVerifier.RestoreResult restore(SignedNetmap stored) {
         NetmapVerifier.RestoreResult restored = file.pollVerified(stored)
                 .map(verified -> new NetmapVerifier.RestoreResult(
                         verified, stored.deltas().size(), null))

@@ -1,4 +1,4 @@
-package io.wgfabric.agent.internal;
+package io.wgfabric.agent.internal.desired;
 
 import static io.wgfabric.agent.internal.TestFixtures.addresses;
 import static io.wgfabric.agent.internal.TestFixtures.netmapOf;
@@ -11,8 +11,10 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.internal.DesiredTunnelStateFactory.LocalContext;
+import io.wgfabric.agent.internal.TestFixtures;
+import io.wgfabric.agent.internal.desired.DesiredTunnelStateFactory.LocalContext;
 import io.wgfabric.agent.internal.firewall.ForwardingConfigurator.Config;
+import io.wgfabric.agent.internal.keys.KeySelector;
 import io.wgfabric.agent.internal.paths.PeerPath;
 import io.wgfabric.agent.internal.wireguard.DesiredPeer;
 import io.wgfabric.agent.internal.wireguard.DesiredWireGuardState;
@@ -55,7 +57,7 @@ class DesiredTunnelStateFactoryTest {
     private static Member member(long id, NodePublicKeys keys, List<Address> underlay, @Nullable Phase phase) {
         KeyRotation rotation = phase == null ? null : new KeyRotation(phase, Instant.EPOCH, new Revision(1));
         List<Address> overlay = addresses("10.0.0." + id, "fd00::" + id);
-        return peerMember(id, keys, overlay, underlay, Instant.EPOCH.plusSeconds(10 - id), rotation);
+        return peerMember(id, keys, overlay, underlay, rotation);
     }
 
     private Member self(@Nullable Phase phase) {
@@ -78,18 +80,7 @@ class DesiredTunnelStateFactoryTest {
             long id, String name, NodeRole role, NodePublicKeys keys, @Nullable List<Prefix> routes) {
         List<Address> overlay = addresses("10.0.0." + id);
         NodeEndpoints endpoints = new NodeEndpoints(underlay(id), 51820, 51821);
-        return new Member(
-                NodeId.of(id),
-                new NodeName(name),
-                role,
-                overlay,
-                keys,
-                endpoints,
-                Instant.EPOCH,
-                null,
-                null,
-                null,
-                routes);
+        return new Member(NodeId.of(id), new NodeName(name), role, overlay, keys, endpoints, null, null, null, routes);
     }
 
     private static Netmap netmap(Member... members) {
@@ -120,9 +111,9 @@ class DesiredTunnelStateFactoryTest {
     void detectsMissingKeysAfterBackupRestore() {
         NodePublicKeys older = WireGuardKeys.generate().publicKeys();
 
-        assertTrue(DesiredTunnelStateFactory.isMissingKeys(member(1, older, underlay(1), null), ownKeys));
-        assertFalse(DesiredTunnelStateFactory.isMissingKeys(self(null), ownKeys));
-        assertFalse(DesiredTunnelStateFactory.isMissingKeys(member(1, older, underlay(1), Phase.REKEY_SPARE), ownKeys));
+        assertTrue(KeySelector.isMissingKeys(member(1, older, underlay(1), null), ownKeys));
+        assertFalse(KeySelector.isMissingKeys(self(null), ownKeys));
+        assertFalse(KeySelector.isMissingKeys(member(1, older, underlay(1), Phase.REKEY_SPARE), ownKeys));
     }
 
     @Test

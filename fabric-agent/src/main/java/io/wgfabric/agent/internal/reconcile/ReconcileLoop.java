@@ -1,15 +1,23 @@
-package io.wgfabric.agent.internal;
+package io.wgfabric.agent.internal.reconcile;
 
-import io.wgfabric.agent.internal.ChangedPeerTracker.PeerSubset;
+import io.wgfabric.agent.internal.desired.DesiredTunnelStateFactory;
+import io.wgfabric.agent.internal.desired.RouteConfigFactory;
 import io.wgfabric.agent.internal.dns.DnsConfigurator;
 import io.wgfabric.agent.internal.firewall.PacketFilterStatus;
+import io.wgfabric.agent.internal.gateway.AgentlessDeviceGateway;
 import io.wgfabric.agent.internal.heartbeat.HealthFile;
 import io.wgfabric.agent.internal.heartbeat.ReconcileStatus;
+import io.wgfabric.agent.internal.heartbeat.StatusReporter;
 import io.wgfabric.agent.internal.host.HostNetwork;
+import io.wgfabric.agent.internal.keys.KeyRotator;
+import io.wgfabric.agent.internal.keys.KeySelector;
+import io.wgfabric.agent.internal.keys.PresharedKeyCache;
 import io.wgfabric.agent.internal.metrics.PeerStats;
+import io.wgfabric.agent.internal.netmap.NetmapReceiver;
 import io.wgfabric.agent.internal.paths.PathCoordinator;
 import io.wgfabric.agent.internal.paths.PathInput;
 import io.wgfabric.agent.internal.paths.PathReport;
+import io.wgfabric.agent.internal.reconcile.ChangedPeerTracker.PeerSubset;
 import io.wgfabric.agent.internal.system.AgentClock;
 import io.wgfabric.agent.internal.system.ReconcileScheduler;
 import io.wgfabric.agent.internal.underlay.ImportedServerDetector;
@@ -57,7 +65,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Confined to the reconcile thread unless a method states otherwise.
  */
-final class ReconcileLoop {
+public final class ReconcileLoop {
     private static final Logger LOGGER = System.getLogger(ReconcileLoop.class.getName());
 
     /** The input of one reconcile pass. It covers the peers in {@code subset}, or all peers if that is null. */
@@ -106,7 +114,7 @@ final class ReconcileLoop {
     private volatile @Nullable InterfaceSnapshot snapshot;
     private volatile CompletableFuture<@Nullable Void> nextPass = new CompletableFuture<>();
 
-    ReconcileLoop(
+    public ReconcileLoop(
             LocalNodeStore store,
             IdentityStore.Identity identity,
             ControlPlaneClient client,
@@ -143,7 +151,7 @@ final class ReconcileLoop {
         pskCache = new PresharedKeyCache(store, client, identity.node(), reportExecutor, this::requestFullPass);
     }
 
-    void watchForChanges() {
+    public void watchForChanges() {
         tunnel.onChange(this::onLinkChange);
         host.onChange(this::onLinkChange);
         gateway.onKeys(this::requestFullPass);
@@ -151,13 +159,13 @@ final class ReconcileLoop {
     }
 
     /** Reconciles all peers as soon as possible. Thread-safe. */
-    void requestFullPass() {
+    public void requestFullPass() {
         scope.requestFullPass();
         scheduler.wake();
     }
 
     /** Like {@link #requestFullPass}, but the result completes once the pass has run. */
-    CompletableFuture<@Nullable Void> nextFullPass() {
+    public CompletableFuture<@Nullable Void> nextFullPass() {
         scope.requestFullPass();
         CompletableFuture<@Nullable Void> pass = nextPass.copy();
         scheduler.wake();
@@ -170,12 +178,12 @@ final class ReconcileLoop {
     }
 
     /** Returns the last complete observation of the interfaces, or null before the first. Thread-safe. */
-    @Nullable InterfaceSnapshot snapshot() {
+    public @Nullable InterfaceSnapshot snapshot() {
         return snapshot;
     }
 
     /** Returns why this node cannot pass traffic, or null if it can. Unreachable managers are not a reason. Thread-safe. */
-    @Nullable String trafficProblem() {
+    public @Nullable String trafficProblem() {
         if (passFailure != null) {
             return passFailure;
         }
@@ -183,7 +191,7 @@ final class ReconcileLoop {
     }
 
     /** Runs one reconcile pass and waits until the next one is due. */
-    void reconcileAndWait() throws InterruptedException {
+    public void reconcileAndWait() throws InterruptedException {
         scheduler.startPass();
         CompletableFuture<@Nullable Void> pass = nextPass;
         nextPass = new CompletableFuture<>();
@@ -197,7 +205,7 @@ final class ReconcileLoop {
     }
 
     /** Runs one reconcile pass and returns the delay before the next one. A failure is logged and retried. */
-    Duration reconcile() {
+    public Duration reconcile() {
         Netmap netmap = receiver.netmap();
         try {
             if (receiver.isQuarantined()) {
@@ -311,7 +319,7 @@ final class ReconcileLoop {
         return new PathInput(
                 pass.netmap(),
                 pass.self(),
-                slot -> DesiredTunnelStateFactory.key(pass.self(), keys, slot),
+                slot -> KeySelector.key(pass.self(), keys, slot),
                 pass.actual(),
                 pass.now());
     }
@@ -517,7 +525,7 @@ final class ReconcileLoop {
      * Removes this node's network configuration from the host. This covers the interfaces and their firewall and
      * routing rules. On a peer, the data directory is deleted too.
      */
-    void tearDown() {
+    public void tearDown() {
         try {
             paths.suspend();
             tunnel.tearDown();
@@ -533,12 +541,12 @@ final class ReconcileLoop {
     }
 
     /** Wakes this loop if it is waiting, so that it can shut down. Thread-safe. */
-    void stop() {
+    public void stop() {
         scheduler.wake();
     }
 
     /** Points WireGuard at the peers' own endpoints, so that idle tunnels can come up without the agent. */
-    void handOver() {
+    public void handOver() {
         Netmap netmap = receiver.netmap();
         try {
             tunnel.apply(netmap == null ? List.of() : paths.handOver(netmap));
@@ -550,7 +558,7 @@ final class ReconcileLoop {
     }
 
     /** Releases this loop's monitors and sockets at shutdown. The tunnels stay up. */
-    void release() {
+    public void release() {
         tunnel.release();
         gateway.release();
         host.release();

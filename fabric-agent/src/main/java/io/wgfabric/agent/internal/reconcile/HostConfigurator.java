@@ -1,6 +1,7 @@
-package io.wgfabric.agent.internal;
+package io.wgfabric.agent.internal.reconcile;
 
 import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
+import io.wgfabric.agent.internal.desired.DesiredTunnelStateFactory;
 import io.wgfabric.agent.internal.dns.DnsConfigurator;
 import io.wgfabric.agent.internal.firewall.DropReason;
 import io.wgfabric.agent.internal.firewall.FirewallAllowRules;
@@ -37,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * Configures the host's packet filter, IP forwarding, DNS and third-party firewalls for overlay traffic. Confined to
  * the reconcile thread.
  */
-final class HostConfigurator implements HostNetwork {
+public final class HostConfigurator implements HostNetwork {
     private static final Logger LOGGER = System.getLogger(HostConfigurator.class.getName());
 
     private final HostSettingsStore settings;
@@ -69,7 +70,8 @@ final class HostConfigurator implements HostNetwork {
 
     private record RouteSettings(List<Prefix> advertised, List<Prefix> withoutSnat, List<Prefix> declined) {}
 
-    HostConfigurator(HostSettingsStore settings, IdentityStore.Identity identity, List<String> preferredManagers) {
+    public HostConfigurator(
+            HostSettingsStore settings, IdentityStore.Identity identity, List<String> preferredManagers) {
         this.settings = settings;
         role = identity.role();
         String interfaceName = identity.interfaceName();

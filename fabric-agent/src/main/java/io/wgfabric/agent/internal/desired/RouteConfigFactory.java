@@ -1,4 +1,4 @@
-package io.wgfabric.agent.internal;
+package io.wgfabric.agent.internal.desired;
 
 import io.wgfabric.agent.internal.firewall.NftablesFirewall;
 import io.wgfabric.agent.internal.settings.HostSettingsStore;
@@ -150,7 +150,7 @@ public final class RouteConfigFactory {
         return new RouteConfig.ExitDns(servers, names);
     }
 
-    static Set<Integer> ports(Member self) {
+    public static Set<Integer> ports(Member self) {
         return Set.of(
                 self.endpoints().port(InterfaceSlot.MAIN), self.endpoints().port(InterfaceSlot.SPARE));
     }

@@ -1,4 +1,4 @@
-package io.wgfabric.agent.internal;
+package io.wgfabric.agent.internal.gateway;
 
 import static java.util.stream.Collectors.toMap;
 
@@ -58,7 +58,7 @@ import org.jspecify.annotations.Nullable;
  * share one key and have a peer entry for every device, so a device can connect to any of them. Each gateway has routes
  * only to the devices assigned to it. Confined to the reconcile thread unless a method states otherwise.
  */
-final class AgentlessDeviceGateway {
+public final class AgentlessDeviceGateway {
     private static final Logger LOGGER = System.getLogger(AgentlessDeviceGateway.class.getName());
     private static final int KEEPALIVE_SECONDS = 25;
 
@@ -90,7 +90,7 @@ final class AgentlessDeviceGateway {
 
     private long sequence;
 
-    AgentlessDeviceGateway(LocalNodeStore store, IdentityStore.Identity identity, InstantSource clock) {
+    public AgentlessDeviceGateway(LocalNodeStore store, IdentityStore.Identity identity, InstantSource clock) {
         directory = store.files();
         this.identity = identity;
         this.clock = clock;
@@ -122,7 +122,7 @@ final class AgentlessDeviceGateway {
      * Removes stale peers from the WireGuard interface for agentless clients. A peer is stale if it is no longer
      * allowed or needs a new handshake.
      */
-    void removeStalePeers(Netmap netmap, Member self) {
+    public void removeStalePeers(Netmap netmap, Member self) {
         GatewaySettings gateways = self.isGateway() ? netmap.gateways() : null;
         GatewayKeys currentKeys = keys;
         if (currentKeys == null) {
@@ -168,7 +168,7 @@ final class AgentlessDeviceGateway {
     }
 
     /** Stores newly fetched keys, and records whether any are still missing. */
-    void syncKeys(Netmap netmap, Member self) {
+    public void syncKeys(Netmap netmap, Member self) {
         GatewaySettings gateways = netmap.gateways();
         if (gateways == null || !self.isGateway() || identity.interfaceName() == null) {
             missingKeys = false;
@@ -194,7 +194,7 @@ final class AgentlessDeviceGateway {
     }
 
     /** Configures the WireGuard interface for clients that run no agent. Clients without a known PSK are skipped. */
-    void reconcile(Netmap netmap, Member self, int mtu, LocalNetworkMonitor networks) {
+    public void reconcile(Netmap netmap, Member self, int mtu, LocalNetworkMonitor networks) {
         GatewaySettings gateways = self.isGateway() ? netmap.gateways() : null;
         GatewayKeys currentKeys = keys;
         if (gateways == null || gateways.addresses().isEmpty() || currentKeys == null || !networks.hasHostInterface()) {
@@ -309,7 +309,7 @@ final class AgentlessDeviceGateway {
      *
      * @return the UDP ports of all of this node's WireGuard interfaces, including the deleted one
      */
-    Set<Integer> tearDown() throws IOException {
+    public Set<Integer> tearDown() throws IOException {
         Set<Integer> ports = new TreeSet<>(List.of(identity.mainPort(), identity.sparePort()));
         GatewayKeys currentKeys = keys;
         if (currentKeys != null) {
@@ -324,7 +324,7 @@ final class AgentlessDeviceGateway {
     }
 
     /** Stops managing the WireGuard interface that serves agentless clients, without deleting it. */
-    void release() {
+    public void release() {
         if (tunnel != null) {
             tunnel.release();
             tunnel = null;
@@ -335,22 +335,22 @@ final class AgentlessDeviceGateway {
      * Returns whether this gateway still needs keys from a manager. These are its own WireGuard key and its clients'
      * PSKs. Thread-safe.
      */
-    boolean isMissingKeys() {
+    public boolean isMissingKeys() {
         return missingKeys;
     }
 
     /** Sets the keys for tunnels to agentless clients. The next reconcile pass applies them. Thread-safe. */
-    void setKeys(GatewayKeys newKeys) {
+    public void setKeys(GatewayKeys newKeys) {
         fetched.set(newKeys);
         keysListener.run();
     }
 
-    void onKeys(Runnable listener) {
+    public void onKeys(Runnable listener) {
         keysListener = listener;
     }
 
     /** Sets the agentless WireGuard clients with which this node initiates a handshake. Thread-safe. */
-    void setDialTargets(List<DeviceEndpoint> devices) {
+    public void setDialTargets(List<DeviceEndpoint> devices) {
         dialTargets = devices.stream()
                 .collect(toMap(DeviceEndpoint::device, DeviceEndpoint::endpoint, (first, second) -> first));
     }
@@ -359,7 +359,7 @@ final class AgentlessDeviceGateway {
      * Returns the tunnel status of agentless clients (devices). The result goes into the next heartbeat. Devices with a
      * new handshake come first. Called on the reporter thread.
      */
-    List<AgentlessDeviceStatus> report() {
+    public List<AgentlessDeviceStatus> report() {
         Map<NodeId, ObservedPeerState> connected = connectedDevices;
         lastReports.entrySet().removeIf(device -> {
             ObservedPeerState entry = connected.get(device.getKey());

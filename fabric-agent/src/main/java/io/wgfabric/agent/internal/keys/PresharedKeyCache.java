@@ -1,4 +1,4 @@
-package io.wgfabric.agent.internal;
+package io.wgfabric.agent.internal.keys;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>One thread calls {@link #sync} and another fetches the keys. Any thread may read.
  */
-final class PresharedKeyCache {
+public final class PresharedKeyCache {
     private static final Logger LOGGER = System.getLogger(PresharedKeyCache.class.getName());
 
     private static final Duration FETCH_TIMEOUT = Duration.ofSeconds(5);
@@ -56,7 +56,7 @@ final class PresharedKeyCache {
 
     private boolean retryScheduled;
 
-    PresharedKeyCache(
+    public PresharedKeyCache(
             LocalNodeStore store,
             ControlPlaneClient client,
             NodeId self,
@@ -80,7 +80,7 @@ final class PresharedKeyCache {
     }
 
     /** Returns the cache key for the PSK of two nodes. Its generation is 0 if they use no PSK. */
-    static PeerPair pair(Member self, Member other, InterfaceSlot slot) {
+    public static PeerPair pair(Member self, Member other, InterfaceSlot slot) {
         return new PeerPair(
                 Math.min(self.keys().generation(slot), other.keys().generation(slot)),
                 self.keys().key(slot),
@@ -88,14 +88,14 @@ final class PresharedKeyCache {
                 other.keys().key(slot));
     }
 
-    @Nullable PresharedKey get(PeerPair pair) {
+    public @Nullable PresharedKey get(PeerPair pair) {
         return cached.get(pair);
     }
 
     /**
      * Fetches any missing pre-shared keys that the netmap requires. Does nothing if the netmap version is unchanged.
      */
-    void sync(Netmap netmap, Member member) throws IOException {
+    public void sync(Netmap netmap, Member member) throws IOException {
         if (netmap.stateVersion().equals(syncedVersion)) {
             return;
         }
@@ -132,7 +132,7 @@ final class PresharedKeyCache {
     }
 
     private static boolean hasPublishedSpareKey(Member member) {
-        return member.usesSpare() || DesiredTunnelStateFactory.phase(member) == KeyRotation.Phase.READY;
+        return member.usesSpare() || KeySelector.phase(member) == KeyRotation.Phase.READY;
     }
 
     private List<PeerPair> missing() {
