@@ -66,6 +66,8 @@
     <!-- Fixtures that are compiled with the module's tests. They are shared as sources because a test-jar cannot be
          resolved in a build with -Dmaven.test.skip. -->
     <fabric.test.fixtures>${project.basedir}/src/testFixtures</fabric.test.fixtures>
+    <!-- A module without a public API skips Javadoc, and sets this to "package". -->
+    <javadoc.placeholder.phase>none</javadoc.placeholder.phase>
     <!-- Only the executable distributions have an SBOM; libraries are described by their POMs. -->
     <cyclonedx.skip>true</cyclonedx.skip>
     <!-- -Djacoco.skip=false writes coverage reports to target/site. -->
@@ -707,6 +709,27 @@
                 <goals>
                   <goal>jar</goal>
                 </goals>
+              </execution>
+            </executions>
+          </plugin>
+          <!-- Maven Central requires a Javadoc jar even of a module without a public API. It gets the API reference. -->
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-jar-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>javadoc-placeholder</id>
+                <phase>${javadoc.placeholder.phase}</phase>
+                <goals>
+                  <goal>jar</goal>
+                </goals>
+                <configuration>
+                  <classifier>javadoc</classifier>
+                  <classesDirectory>${maven.multiModuleProjectDirectory}/docs/reference</classesDirectory>
+                  <includes>
+                    <include>java-api.md</include>
+                  </includes>
+                </configuration>
               </execution>
             </executions>
           </plugin>

@@ -14,6 +14,9 @@
   <description>The node agent: joins a cluster, watches and verifies netmaps, reconciles WireGuard interfaces, rotates keys and sends heartbeats.</description>
 
   <properties>
+    <japicmp.skip>true</japicmp.skip>
+    <maven.javadoc.skip>true</maven.javadoc.skip>
+    <javadoc.placeholder.phase>package</javadoc.placeholder.phase>
     <fabric.test.forks>4</fabric.test.forks>
   </properties>
 

@@ -14,6 +14,9 @@
   <description>The replicated log on jgroups-raft.</description>
 
   <properties>
+    <japicmp.skip>true</japicmp.skip>
+    <maven.javadoc.skip>true</maven.javadoc.skip>
+    <javadoc.placeholder.phase>package</javadoc.placeholder.phase>
     <fabric.test.fixtures>${project.basedir}/../fabric-core/src/testFixtures</fabric.test.fixtures>
     <fabric.test.forks>3</fabric.test.forks>
   </properties>

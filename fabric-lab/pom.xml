@@ -13,6 +13,12 @@
   <name>WireGuard Fabric Lab</name>
   <description>The fabric lab command, which demonstrates a cluster on one machine.</description>
 
+  <properties>
+    <japicmp.skip>true</japicmp.skip>
+    <maven.javadoc.skip>true</maven.javadoc.skip>
+    <javadoc.placeholder.phase>package</javadoc.placeholder.phase>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.wgfabric</groupId>

@@ -17,6 +17,7 @@
     <module.name>io.wgfabric.netstack</module.name>
     <japicmp.skip>true</japicmp.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>
+    <javadoc.placeholder.phase>package</javadoc.placeholder.phase>
     <maven.test.skip>false</maven.test.skip>
     <skipTests>false</skipTests>
     <netstack.options>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Dnetstack.platforms=${netstack.platforms} -Dnetstack.required=${netstack.required} -Dnetstack.toolchain=${netstack.toolchain}</netstack.options>
@@ -165,34 +166,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <id>release</id>
-      <build>
-        <plugins>
-          <!-- Maven Central requires a Javadoc jar. The helper's documentation is in main.go. -->
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-jar-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>javadoc</id>
-                <goals>
-                  <goal>jar</goal>
-                </goals>
-                <configuration>
-                  <classifier>javadoc</classifier>
-                  <classesDirectory>${project.build.sourceDirectory}</classesDirectory>
-                  <includes>
-                    <include>main.go</include>
-                  </includes>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-  </profiles>
 </project>

@@ -13,6 +13,12 @@
   <name>WireGuard Fabric Protocol</name>
   <description>What agents and managers share: netmaps, certificates, messages, relay frames and the HTTP client.</description>
 
+  <properties>
+    <japicmp.skip>true</japicmp.skip>
+    <maven.javadoc.skip>true</maven.javadoc.skip>
+    <javadoc.placeholder.phase>package</javadoc.placeholder.phase>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.wgfabric</groupId>

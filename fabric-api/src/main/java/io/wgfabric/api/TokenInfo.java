@@ -3,9 +3,9 @@ package io.wgfabric.api;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.TextEnum;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.schema.TextOf;
-import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.net.Address;
 import java.time.Instant;
 import java.util.SortedSet;
@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 public record TokenInfo(
         TokenId id,
         @TextOf(NodeRole.class) String role,
-        @TextOf(Token.State.class) String state,
+        @TextOf(TokenInfo.State.class) String state,
         Instant created,
         Instant notBefore,
         Instant expires,
@@ -48,6 +48,14 @@ public record TokenInfo(
         boolean needsApproval,
         @Nullable Long graceSeconds,
         @Nullable NodeName name) {
+    /** Whether a join token can be used now, and if not, why. */
+    public enum State implements TextEnum {
+        VALID,
+        NOT_YET_VALID,
+        EXPIRED,
+        USED_UP,
+        REVOKED
+    }
 
     /** Returns the command line to run on the joining host. */
     public static String joinCommand(NodeRole role, String token) {

@@ -12,7 +12,7 @@ import java.util.Optional;
  *
  * <p>In JSON it is an array of the code and the arguments, such as {@code ["node-not-found", "web-1"]}.
  *
- * @param code the {@link MessageCode#code}; it can be unknown to this release if a newer manager wrote it
+ * @param code identifies the text; it can be unknown to this release if a newer manager wrote it
  * @param arguments strings and nested messages
  */
 public record Message(String code, List<Object> arguments) {

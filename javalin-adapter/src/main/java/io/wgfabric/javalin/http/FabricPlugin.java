@@ -2,7 +2,6 @@ package io.wgfabric.javalin.http;
 
 import io.javalin.config.JavalinState;
 import io.javalin.plugin.Plugin;
-import io.wgfabric.javalin.internal.ConnectionLimits;
 import io.wgfabric.javalin.internal.ManagerMount;
 import io.wgfabric.manager.EmbeddedManager;
 import io.wgfabric.manager.http.RequestHandler;
@@ -12,7 +11,7 @@ import io.wgfabric.manager.http.RequestHandler;
  * HTTP/2 and handles the paths under {@value RequestHandler#API_PREFIX}. All other paths go to the application's
  * routes.
  *
- * <p>That port has the {@linkplain ConnectionLimits#DEFAULT limits} of a standalone manager, under which the
+ * <p>That port has the connection limits of a standalone manager, under which the
  * application's clients are anonymous, and the application's routes can use half of the server's threads. Serve
  * WebSockets and long responses on another port.
  */

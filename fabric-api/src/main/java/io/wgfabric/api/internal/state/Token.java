@@ -4,7 +4,6 @@ import io.wgfabric.api.TokenInfo;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.common.TextEnum;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import java.time.Duration;
@@ -46,26 +45,17 @@ public record Token(
         @Nullable Duration grace,
         @Nullable NodeName name) {
 
-    /** Whether a join token can be used now, and if not, why. */
-    public enum State implements TextEnum {
-        VALID,
-        NOT_YET_VALID,
-        EXPIRED,
-        USED_UP,
-        REVOKED
-    }
-
-    public State stateAt(Instant now) {
+    public TokenInfo.State stateAt(Instant now) {
         if (revoked != null) {
-            return State.REVOKED;
+            return TokenInfo.State.REVOKED;
         }
         if (!now.isBefore(expires)) {
-            return State.EXPIRED;
+            return TokenInfo.State.EXPIRED;
         }
         if (uses > 0 && used >= uses) {
-            return State.USED_UP;
+            return TokenInfo.State.USED_UP;
         }
-        return now.isBefore(notBefore) ? State.NOT_YET_VALID : State.VALID;
+        return now.isBefore(notBefore) ? TokenInfo.State.NOT_YET_VALID : TokenInfo.State.VALID;
     }
 
     public Token withUse(SortedSet<NodeId> newNodes) {

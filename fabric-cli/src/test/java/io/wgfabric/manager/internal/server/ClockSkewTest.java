@@ -6,12 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.TokenInfo;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
-import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.cli.CapturedCliResult;
 import io.wgfabric.core.internal.command.Command;
@@ -93,7 +93,7 @@ class ClockSkewTest extends ClusterTestBase {
         Node node = view.node(quarantined).orElseThrow();
         assertTrue(node.isQuarantined());
         assertEquals(quarantineEnd, node.status().until());
-        view.tokens().forEach(token -> assertEquals(Token.State.VALID, token.stateAt(view.time())));
+        view.tokens().forEach(token -> assertEquals(TokenInfo.State.VALID, token.stateAt(view.time())));
     }
 
     private JsonNode runCli(String... arguments) {

@@ -1,9 +1,9 @@
 package io.wgfabric.core.internal.manager;
 
+import io.wgfabric.api.TokenInfo;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.SigningKeyVersions;
-import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.core.internal.command.Command.RetireSigningKey;
 import io.wgfabric.core.internal.state.InternalCommand.ActivateSigningKey;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
@@ -78,6 +78,6 @@ final class SigningKeyController {
         return view.tokens().stream()
                 .filter(token -> !token.created().isAfter(createdUntil))
                 .map(token -> token.stateAt(now))
-                .noneMatch(state -> state == Token.State.VALID || state == Token.State.NOT_YET_VALID);
+                .noneMatch(state -> state == TokenInfo.State.VALID || state == TokenInfo.State.NOT_YET_VALID);
     }
 }

@@ -1,6 +1,7 @@
 package io.wgfabric.core.internal.service;
 
 import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.TokenInfo;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
@@ -36,8 +37,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Manages nodes through the commands of the state machine. */
 final class DefaultMembership implements Membership {
-    private static final Set<Token.State> USABLE_TOKEN_STATES =
-            EnumSet.of(Token.State.VALID, Token.State.NOT_YET_VALID);
+    private static final Set<TokenInfo.State> USABLE_TOKEN_STATES =
+            EnumSet.of(TokenInfo.State.VALID, TokenInfo.State.NOT_YET_VALID);
 
     private final FabricStateReplica fabric;
     private final RequestExecutor requests;

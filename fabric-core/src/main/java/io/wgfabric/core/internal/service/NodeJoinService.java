@@ -3,6 +3,7 @@ package io.wgfabric.core.internal.service;
 import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.TokenInfo;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
@@ -164,7 +165,7 @@ public final class NodeJoinService {
         return keyring.tokens().verify(token) instanceof JoinTokenCodec.Verification.Valid valid
                 && fabric.view()
                         .token(valid.token().id())
-                        .filter(stored -> stored.stateAt(fabric.time()) == Token.State.VALID)
+                        .filter(stored -> stored.stateAt(fabric.time()) == TokenInfo.State.VALID)
                         .isPresent();
     }
 

@@ -4,6 +4,7 @@ import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
 import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.TokenInfo;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
@@ -152,8 +153,8 @@ final class TokenHandler {
     }
 
     static boolean isUsable(Token token, Instant now) {
-        Token.State state = token.stateAt(now);
-        return state == Token.State.VALID || state == Token.State.NOT_YET_VALID;
+        TokenInfo.State state = token.stateAt(now);
+        return state == TokenInfo.State.VALID || state == TokenInfo.State.NOT_YET_VALID;
     }
 
     static CommandHandlerResult revoke(StateTransaction tx, RevokeToken command) {

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.TokenInfo;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
@@ -19,7 +20,6 @@ import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.internal.state.OperatorId;
-import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.OperatorRole;
@@ -43,7 +43,7 @@ class ClusterTimeResetHandlerTest {
     private static final Duration HOUR = Duration.ofHours(1);
     private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
 
-    private Token.State stateOf(TokenId token) {
+    private TokenInfo.State stateOf(TokenId token) {
         return machine.token(token).stateAt(machine.state.time());
     }
 
@@ -60,7 +60,7 @@ class ClusterTimeResetHandlerTest {
 
         assertEquals(START, machine.state.time());
         assertEquals(START, machine.state.uptime());
-        assertEquals(Token.State.VALID, stateOf(token));
+        assertEquals(TokenInfo.State.VALID, stateOf(token));
     }
 
     /** Tests that the idempotency table's entries expire even if the wall clock stops or jumps. */
@@ -100,7 +100,7 @@ class ClusterTimeResetHandlerTest {
         machine.commit(new Command.QuarantineNode(NodeId.of(1), "two hours", Duration.ofHours(2)));
         machine.commit(new InternalCommand.EndQuarantine(NodeId.of(2), until));
         machine.commit(new Command.RemoveNode(NodeId.of(3), "gone"));
-        assertEquals(Token.State.EXPIRED, stateOf(earlierToken));
+        assertEquals(TokenInfo.State.EXPIRED, stateOf(earlierToken));
 
         machine.now = START.plusSeconds(60);
         List<Event> events =
@@ -113,8 +113,8 @@ class ClusterTimeResetHandlerTest {
                 event.releasedEarly(),
                 "a node released early must be reported, because its original expiry is lost");
         assertEquals(machine.now, machine.state.time());
-        assertEquals(Token.State.VALID, stateOf(earlierToken));
-        assertEquals(Token.State.VALID, stateOf(laterToken));
+        assertEquals(TokenInfo.State.VALID, stateOf(earlierToken));
+        assertEquals(TokenInfo.State.VALID, stateOf(laterToken));
         assertEquals(machine.now.plus(HOUR), machine.token(laterToken).expires());
         Node quarantined = machine.node(1);
         assertEquals(machine.now, quarantined.status().since());
@@ -125,7 +125,7 @@ class ClusterTimeResetHandlerTest {
         assertEquals(machine.state, StateCodec.decodeState(StateCodec.encode(machine.state)));
         machine.now = machine.now.plus(HOUR);
         machine.token(4, NodeRole.PEER, 1);
-        assertEquals(Token.State.EXPIRED, stateOf(earlierToken));
+        assertEquals(TokenInfo.State.EXPIRED, stateOf(earlierToken));
         assertNotNull(machine.state.find(NodeId.of(1)).orElseThrow().status().until());
     }
 

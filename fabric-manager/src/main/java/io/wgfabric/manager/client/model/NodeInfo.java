@@ -16,7 +16,6 @@ import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.node.TrafficStats;
-import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -109,7 +108,7 @@ public record NodeInfo(
     }
 
     /**
-     * A summary of a node's latest {@link Heartbeat}.
+     * A summary of a node's latest heartbeat.
      *
      * @param applied the latest netmap revision that the node has applied
      * @param drift how its netmap persistently differs from the cluster state, if it does

@@ -2,9 +2,9 @@ package io.wgfabric.manager.internal.rest.openapi;
 
 import static java.util.Map.entry;
 
+import io.wgfabric.api.TokenInfo;
 import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.api.internal.state.KeyRotation;
-import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.net.AddressStatus;
 import io.wgfabric.api.net.DnsRecord;
 import io.wgfabric.api.net.DnsUpstream;
@@ -59,7 +59,7 @@ final class SchemaNames {
             entry(SigningKeyInfo.State.class, "SigningKeyState"),
             entry(StatusResponse.class, "ClusterStatus"),
             entry(StatusResponse.RaftInfo.class, "RaftStatus"),
-            entry(Token.State.class, "TokenState"),
+            entry(TokenInfo.State.class, "TokenState"),
             entry(CreateTokenResponse.class, "CreatedToken"),
             entry(TunnelStatus.Transport.class, "RelayTransport"));
 
