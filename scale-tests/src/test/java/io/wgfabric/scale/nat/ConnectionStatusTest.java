@@ -109,7 +109,7 @@ final class ConnectionStatusTest extends NamespaceTestBase {
     void doctorWakesIdlePairWhichGoesIdleAgain() {
         assertContains(
                 doctor(cluster.manager(), "a", "b"),
-                "a reaches b directly pair",
+                "a reaches b directly tunnel",
                 "b reaches a directly No problems found.");
         awaitReported(a, b, "direct");
         for (NodeDriver manager : cluster.managers()) {
@@ -144,7 +144,7 @@ final class ConnectionStatusTest extends NamespaceTestBase {
                     chain in { type filter hook prerouting priority filter; iifname "wgf0" drop; }
                 }
                 """);
-        assertContains(doctor(cluster.manager(), "a", "b"), "pair FAILED a ", "pair FAILED b ");
+        assertContains(doctor(cluster.manager(), "a", "b"), "tunnel FAILED a ", "tunnel FAILED b ");
         b.runChecked("nft", "delete", "table", "inet", "lab-drop");
     }
 
