@@ -665,7 +665,8 @@
             <artifactId>maven-compiler-plugin</artifactId>
             <configuration>
               <compilerArgs combine.children="append">
-                <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-sources/.* -Xep:NullAway:ERROR -Xep:MissingSummary:OFF -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:HandleTestAssertionLibraries=true</arg>
+                <!-- Error Prone does not recognize the Javadoc of an open module. -->
+                <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/(target/generated-sources/.*|module-info.java) -Xep:NullAway:ERROR -Xep:MissingSummary:OFF -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:HandleTestAssertionLibraries=true</arg>
               </compilerArgs>
               <annotationProcessorPaths>
                 <path>
