@@ -4,9 +4,17 @@ import java.time.Duration;
 
 /** The limits of the proxies. Those on memory follow the maximum heap size. */
 final class ProxyLimits {
-    private static final int HEAP_BYTES = (int) Math.min(Runtime.getRuntime().maxMemory(), 384 << 20);
+    /** The part of the heap that the agent needs for itself. */
+    private static final int AGENT_BYTES = 16 << 20;
 
-    /** The TCP clients of one server: about 1,300 in a heap of 64 MiB, and at most 8,192. Each has two threads. */
+    private static final int MIN_HEAP_BYTES = 4 << 20;
+    private static final int MAX_HEAP_BYTES = 384 << 20;
+
+    /** The part of the heap that the proxies may fill. */
+    private static final int HEAP_BYTES =
+            (int) Math.max(MIN_HEAP_BYTES, Math.min(Runtime.getRuntime().maxMemory() - AGENT_BYTES, MAX_HEAP_BYTES));
+
+    /** The TCP clients of one server: about 1,300 in a heap of 80 MiB, and at most 8,192. Each has two threads. */
     static final int MAX_SESSIONS = HEAP_BYTES / (48 << 10);
 
     static final int SMALL_BUFFER_BYTES = 4 << 10;
