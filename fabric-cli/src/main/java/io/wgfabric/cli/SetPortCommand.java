@@ -73,7 +73,7 @@ final class SetPortCommand implements Callable<Integer> {
         } else {
             saveAndPublish(store, ports);
             awaitListening(agent);
-            // This pings the peers in use. Those with a static path learn the new port only from a packet.
+            // This pings the peers in use. Plain WireGuard nodes learn the new port only from a packet.
             var unused = agent.status(false);
         }
         if (identity.runsInUserspace()) {

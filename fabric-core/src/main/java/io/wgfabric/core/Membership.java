@@ -38,7 +38,8 @@ public interface Membership {
 
     /**
      * Joins a peer that runs plain WireGuard instead of an agent. Deliver {@link NodeConfig#toWgQuick its file} over your
-     * own transport. The token is checked and used like that of any peer, and is the actor in the audit log.
+     * own transport. The token is checked and used like that of any peer, and is the actor in the audit log. Do not use
+     * an ephemeral token: the node sends no heartbeats, so it would be removed after the grace period.
      *
      * @param name ignored if the token assigns a name
      * @param key the node's WireGuard public key

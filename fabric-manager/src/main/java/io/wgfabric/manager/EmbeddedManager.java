@@ -458,7 +458,7 @@ public final class EmbeddedManager implements AutoCloseable {
         }
 
         /**
-         * Enables a WireGuard interface on this manager, so that it acts as a hub and relay for the nodes. Requires
+         * Enables a WireGuard interface on this manager, so that it is part of the network and can be a hub. Requires
          * {@code CAP_NET_ADMIN}, the same programs as an agent, and UDP ports 51820 and 51821.
          *
          * @throws IllegalStateException if the application lacks the dependency {@code io.wgfabric:fabric-agent}

@@ -8,6 +8,9 @@ import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.net.Address;
@@ -23,8 +26,13 @@ import io.wgfabric.core.internal.manager.SigningKeyRotation;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
 import io.wgfabric.core.internal.state.InternalCommand;
+import io.wgfabric.protocol.internal.FeatureLevels;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
+import io.wgfabric.protocol.internal.crypto.Certificates;
+import io.wgfabric.protocol.internal.crypto.KeyPairs;
 import io.wgfabric.protocol.internal.crypto.SecretCipher;
+import io.wgfabric.protocol.internal.node.WireGuardKeys;
+import io.wgfabric.protocol.internal.wire.JoinRequest;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
@@ -80,12 +88,28 @@ abstract class InMemoryFabricTestBase {
         return new TestPeer(name, Address.parse(endpoint)).join(fabric);
     }
 
-    /** Joins a node that, unlike a {@link TestPeer}, claims to run an agent. */
+    /** Joins a node that, unlike a {@link TestPeer}, runs an agent. */
     final NodeSummary joinAgent(String name, String endpoint) {
-        NodeSummary node = join(name, endpoint);
-        submit(new InternalCommand.UpdateNode(
-                node.id(), new NodeEndpoints(List.of(Address.parse(endpoint)), 51820, 51821), null));
-        return node;
+        var spec = CreateTokenRequest.builder().name(new NodeName(name)).build();
+        String token = await(fabric.tokens().issue(SHOP, newRequestId(), spec)).text();
+        var endpoints = new NodeEndpoints(List.of(Address.parse(endpoint)), 51820, 51821);
+        NodeId node = await(fabric.admission().join(joinRequest(token, endpoints), endpoint))
+                .node()
+                .id();
+        return await(fabric.nodes().find(node)).orElseThrow();
+    }
+
+    static JoinRequest joinRequest(String token, NodeEndpoints endpoints) {
+        return new JoinRequest(
+                newRequestId(),
+                token,
+                NodeRole.PEER,
+                null,
+                WireGuardKeys.generate().publicKeys(),
+                endpoints,
+                null,
+                Certificates.createCsr(KeyPairs.generateP256()),
+                FeatureLevels.LATEST);
     }
 
     final NodeSummary joinHub() {

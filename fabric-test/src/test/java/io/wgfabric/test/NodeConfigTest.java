@@ -15,6 +15,7 @@ import io.wgfabric.api.internal.state.Topology;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.AddDeviceRequest;
+import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodeSummary;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.core.NodeConfig;
@@ -180,6 +181,16 @@ final class NodeConfigTest extends InMemoryFabricTestBase {
     @Test
     void refusesWgQuickForNodeWithAgent() {
         assertNoWgQuick(Reason.NODE_WRONG_STATE, "expect it to run an agent", joinAgent("box", "192.0.2.2"));
+    }
+
+    @Test
+    void nodeCannotDeclareItselfPlain() {
+        NodeEndpoints fixed = NodeEndpoints.fixedAt(List.of(), 51820);
+        assertThrows(IllegalArgumentException.class, () -> joinRequest("token", fixed));
+        var update =
+                new InternalCommand.UpdateNode(joinAgent("box", "192.0.2.2").id(), fixed, null);
+        var rejected = assertThrows(CommandRejectedException.class, () -> submit(update));
+        assertTrue(rejected.rejection().message().contains("cannot switch"), rejected::getMessage);
     }
 
     @Test

@@ -65,7 +65,7 @@ public final class Agent implements AgentLauncher.RunningAgent {
     private final LocalNodeStore store;
     private final IdentityStore.Identity identity;
     private final WireGuardBackend tunnel;
-    private final AgentClock clock;
+
     private final LocalNetworkMonitor networks;
     private final ControlPlaneClient client;
     private final KeyRotator rotator;
@@ -87,7 +87,7 @@ public final class Agent implements AgentLauncher.RunningAgent {
         this.store = store;
         this.tunnel = tunnel;
         this.host = host;
-        this.clock = clock;
+
         identity = store.identity();
         NodeId node = identity.node();
         client = NodeClientFactory.of(store, managers.isEmpty() ? identity.managers() : managers);

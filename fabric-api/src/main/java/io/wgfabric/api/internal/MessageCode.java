@@ -96,7 +96,7 @@ public enum MessageCode {
     GATEWAY_LIMIT_REACHED(
             "a cluster can have at most %s gateways (nodes that agentless devices, such as phones, connect to)"),
     GATEWAYS_CHANGED_CONCURRENTLY("another request changed the settings for agentless devices; retry this request"),
-    GATEWAY_NOT_HUB("agentless devices, such as phones, can connect only through a hub (a node that relays traffic);"
+    GATEWAY_NOT_HUB("agentless devices, such as phones, can connect only through a hub (a node that forwards traffic);"
             + " run 'fabric node hub %s' first"),
     GATEWAY_PORT_CONFLICT("devices need UDP port %s, which node %s uses for its own tunnels; run 'fabric peer set-port"
             + " PORT' on that node with a free port"),
@@ -244,6 +244,8 @@ public enum MessageCode {
     // Keys
     ROTATION_OF_DEVICE("cannot rotate the key of %s: it is an agentless device with a fixed configuration file; to"
             + " replace the key, remove the device and add it again"),
+    PLAIN_NODE_CHANGED("node %s cannot switch between an agent and plain WireGuard; remove it and join it again"),
+
     ROTATION_OF_PLAIN_NODE("cannot rotate the key of %s: it runs plain WireGuard without an agent; to replace the key,"
             + " remove the node and join it again"),
     ROTATION_OF_PENDING_NODE("node %s is pending approval; approve it first"),
@@ -312,11 +314,12 @@ public enum MessageCode {
     ROTATION_ON_DEMAND("on demand"),
     MESH_SETTINGS_SET("topology %s, keys rotated %s"),
     HUB_LACKS_ENDPOINT("node %s cannot be a hub because it advertises no endpoint"),
-    HUB_LACKS_CONSENT("node %s has not offered to be a hub; run 'fabric peer advertise-routes hub' on that node"),
+    HUB_LACKS_CONSENT(
+            "node %s does not advertise itself as a hub; run 'fabric peer advertise-routes hub' on that node"),
     HUB_ENABLED("hub role enabled"),
     HUB_DISABLED("hub role disabled"),
-    HUB_BYPASSED("the agent on this hub is not responding, so nodes relay their traffic through other hubs"),
-    HUB_RESTORED("other nodes can relay traffic through this hub again"),
+    HUB_BYPASSED("the agent on this hub is not responding, so nodes send their traffic through other hubs"),
+    HUB_RESTORED("other nodes can send traffic through this hub again"),
     LAST_HUB("node %s is the last hub, and the hub topology requires one; add another hub first"),
     ROUTES_ADVERTISED("advertises %s"),
     ROUTE_LIMIT_REACHED("a node can advertise at most %s routes"),
@@ -324,7 +327,7 @@ public enum MessageCode {
     ROUTE_OVERLAPS_POOL("%s overlaps with the cluster's pool %s"),
     DEVICE_AS_EXIT_NODE(
             "an agentless device (a plain WireGuard client) cannot be an exit node; choose a node that runs the agent"),
-    ROUTE_IS_POOL("%s is the cluster's address pool, not a subnet route; to let %s relay cluster traffic, run"
+    ROUTE_IS_POOL("%s is the cluster's address pool, not a subnet route; to let %s forward cluster traffic, run"
             + " 'fabric node hub %s'"),
     ROUTE_NOT_ADVERTISED("node %s does not advertise %s; it advertises %s"),
     ROUTES_APPROVED("routes %s"),

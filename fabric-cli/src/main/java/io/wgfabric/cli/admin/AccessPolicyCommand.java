@@ -212,8 +212,10 @@ public final class AccessPolicyCommand {
         protected void run() throws IOException {
             RestFabricClient api = client.api();
             ManagerResponse<List<PolicyVersionInfo>> history = api.listPolicyVersions();
-            List<Integer> versions =
-                    history.value().stream().map(PolicyVersionInfo::version).toList();
+            List<Integer> versions = history.json()
+                    .valueStream()
+                    .map(item -> item.path("version").asInt())
+                    .toList();
             int newest = versions.isEmpty() ? 0 : versions.get(versions.size() - 1);
             int target = version == null ? newest - 1 : version;
             if (target < 0 || (target > 0 && !versions.contains(target))) {

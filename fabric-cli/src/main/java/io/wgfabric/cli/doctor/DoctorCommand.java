@@ -105,7 +105,7 @@ public final class DoctorCommand implements Callable<Integer> {
 
     private static NodeConnectivityChecks.DiagnosedNode fetchNode(RestFabricClient api, String node) {
         return new NodeConnectivityChecks.DiagnosedNode(
-                api.getNode(node).value(), api.listPairs(node).value());
+                api.getNode(node).value(), api.listTunnels(node).value());
     }
 
     private static ArrayNode toJson(List<DiagnosticResult> findings) {

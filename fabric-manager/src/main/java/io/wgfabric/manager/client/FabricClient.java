@@ -84,7 +84,7 @@ public interface FabricClient {
     ManagerResponse<ProbeResponse> probe(String node, String peer);
 
     /** Lists a node's tunnels that are not idle, with the path of each. */
-    ManagerResponse<List<TunnelInfo>> listPairs(String node);
+    ManagerResponse<List<TunnelInfo>> listTunnels(String node);
 
     /** Approves a pending node, or the name that a node chose for itself. */
     ManagerResponse<NodeInfo> approveNode(String node);

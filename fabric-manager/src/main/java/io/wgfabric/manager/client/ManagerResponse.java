@@ -7,7 +7,8 @@ public interface ManagerResponse<T> {
     /**
      * Decodes the response into a new value, ignoring fields that this version does not know.
      *
-     * @throws FabricClientException of type {@code unreadable} if a known field has an invalid value
+     * @throws FabricClientException of type {@code unreadable} if a known field has an invalid value, or if an access
+     *     policy has an unknown field, which may restrict access
      */
     T value();
 

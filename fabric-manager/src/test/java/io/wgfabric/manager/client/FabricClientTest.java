@@ -125,6 +125,19 @@ class FabricClientTest {
         assertEquals(1, staleReads.get());
     }
 
+    @Test
+    void refusesToDecodePolicyWithUnknownField() {
+        server.createContext("/v1/policy", exchange -> respond(exchange, """
+                {"version":1,"policy":{"rules":[{"from":["*"],"to":["*"],"until":"2030-01-01"}]}}
+                """.getBytes(StandardCharsets.UTF_8)));
+        var failure = assertThrows(
+                FabricClientException.class, () -> client.getPolicy().value());
+        assertEquals("unreadable", failure.type());
+        assertEquals(
+                "2030-01-01",
+                client.getPolicy().json().at("/policy/rules/0/until").asString());
+    }
+
     private static void serveNodesOfNewerManager(HttpExchange exchange) throws IOException {
         boolean last = "after=1".equals(exchange.getRequestURI().getQuery());
         byte[] page = """
@@ -132,9 +145,13 @@ class FabricClientTest {
                   "statusSince":"2026-03-01T00:00:00Z","placement":{"region":"eu"}}]%2$s}
                 """.formatted(last ? 2 : 1, last ? "" : ",\"next\":\"1\",\"stale\":true")
                 .getBytes(StandardCharsets.UTF_8);
+        respond(exchange, page);
+    }
+
+    private static void respond(HttpExchange exchange, byte[] body) throws IOException {
         try (exchange) {
-            exchange.sendResponseHeaders(200, page.length);
-            exchange.getResponseBody().write(page);
+            exchange.sendResponseHeaders(200, body.length);
+            exchange.getResponseBody().write(body);
         }
     }
 }

@@ -3,35 +3,28 @@ package io.wgfabric.scale.nat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.javalin.Javalin;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.NodePublicKeys;
-import io.wgfabric.core.NodeConfig;
-import io.wgfabric.core.internal.service.DefaultNodeConfig;
-import io.wgfabric.protocol.internal.FeatureLevels;
-import io.wgfabric.protocol.internal.codec.Json;
-import io.wgfabric.protocol.internal.crypto.Certificates;
-import io.wgfabric.protocol.internal.crypto.KeyPairs;
-import io.wgfabric.protocol.internal.crypto.TrustBundle;
-import io.wgfabric.protocol.internal.netmap.Netmap;
-import io.wgfabric.protocol.internal.netmap.NetmapVerifier;
-import io.wgfabric.protocol.internal.netmap.SignedNetmap;
-import io.wgfabric.protocol.internal.wire.JoinRequest;
-import io.wgfabric.protocol.internal.wire.JoinResponse;
+import io.wgfabric.core.EmbeddedFabric;
+import io.wgfabric.javalin.http.FabricPlugin;
+import io.wgfabric.manager.EmbeddedManager;
 import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.PingStats;
+import io.wgfabric.simulation.internal.cluster.ClusterDriver;
 import io.wgfabric.simulation.internal.cluster.NodeDriver;
 import io.wgfabric.simulation.internal.machine.TestFileUtils;
 import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import io.wgfabric.simulation.internal.netns.NatRouter;
+import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -40,13 +33,24 @@ import org.junit.jupiter.api.Test;
 @Tag("nat")
 final class PlainWireGuardNodeTest extends NamespaceTestBase {
     private static final String KEY_FILE = "/run/node.key";
+    private static final String READY = "The application is ready.";
 
     private final NodeDriver manager = cluster.manager();
     private final NodeDriver server = addPeer("server");
     private final NodeDriver laptop = cluster.addPeer(addHostBehindNat("laptop", NatRouter.Mapping.INDEPENDENT));
 
     PlainWireGuardNodeTest() {
-        super(1, "from", "to", "first reply");
+        super(
+                ClusterDriver.of(1, 0)
+                        .withRoutedNetwork()
+                        .withEmbeddedApp(
+                                READY,
+                                Application.class,
+                                addresses -> Map.of("ADDRESS", addresses.get(0).toString()))
+                        .start(),
+                "from",
+                "to",
+                "first reply");
         await(
                 "the laptop to publish its public endpoint",
                 () -> cluster.restClient().get("/v1/nodes/laptop").toString().contains("reflexive"));
@@ -56,7 +60,7 @@ final class PlainWireGuardNodeTest extends NamespaceTestBase {
     @Test
     void publicNodeReachesAgentBehindNat() {
         NamespaceTestHost plain = addHost("public");
-        Address address = joinAndStart(plain, List.of(plain.address()));
+        Address address = joinAndStart(plain, plain.address() + ":51820");
 
         table.addRow(plain, laptop, plain.awaitPing(laptop.v4()));
         table.addRow(server, plain, server.host().awaitPing(address));
@@ -67,7 +71,7 @@ final class PlainWireGuardNodeTest extends NamespaceTestBase {
     @Test
     void nodeBehindNatStaysReachableWhileManagerAndAgentRestart() {
         NamespaceTestHost plain = addHostBehindNat("hidden", NatRouter.Mapping.INDEPENDENT);
-        Address address = joinAndStart(plain, List.of());
+        Address address = joinAndStart(plain, "");
         table.addRow(server, plain, server.host().awaitPing(address));
 
         PingStats stats = server.startPing(address, Duration.ofMillis(20)).measureDuring(() -> {
@@ -80,34 +84,52 @@ final class PlainWireGuardNodeTest extends NamespaceTestBase {
         assertEquals(0, stats.lost());
     }
 
-    /** Joins a host through the REST API, brings up its file, and returns its overlay address. */
-    private Address joinAndStart(NamespaceTestHost host, List<Address> underlay) {
-        PublicKey key = PublicKey.parse(host.sh("umask 077; wg genkey | tee $1 | wg pubkey", KEY_FILE));
-        var keys = new NodePublicKeys(key, PublicKey.parse(host.sh("wg genkey | wg pubkey")));
-        String token = cluster.peerToken().text();
-        var request = new JoinRequest(
-                new RequestId(host.name()),
-                token,
-                NodeRole.PEER,
-                new NodeName(host.name()),
-                keys,
-                NodeEndpoints.fixedAt(underlay, 51820),
-                null,
-                Certificates.createCsr(KeyPairs.generateP256()),
-                FeatureLevels.LATEST);
-        JoinResponse response = Json.mapper()
-                .treeToValue(cluster.restClient().sendWithRetry("POST", "/v1/join", request), JoinResponse.class);
+    /** Joins a host through the application, brings up its file, and returns its overlay address. */
+    private Address joinAndStart(NamespaceTestHost host, String endpoint) {
+        String file = host.sh("""
+                umask 077; wg genkey | tee $1 | wg pubkey | tr -d '\\n' |
+                  curl -fksS --noproxy '*' --data-urlencode key@- -d name=$2 -d token=$3 -d endpoint=$4 https://$5/plain
+                """, KEY_FILE, host.name(), cluster.peerToken().text(), endpoint, manager.apiAddress());
+        wgQuickUp(host, TestFileUtils.write(host.disk().resolve("plain.conf"), file));
+        return addressOf(host);
+    }
 
-        TrustBundle trusted =
-                TrustBundle.of(Certificates.decode(response.trustBundle().get(0).certificate()));
-        SignedNetmap signed = Objects.requireNonNull(response.signedNetmap());
-        Netmap netmap = new NetmapVerifier(response.cluster(), () -> trusted, InstantSource.system())
-                .restore(signed)
-                .verified()
-                .netmap();
-        NodeConfig config = new DefaultNodeConfig(
-                netmap, netmap.member(response.node().id()).orElseThrow(), signed.base());
-        wgQuickUp(host, TestFileUtils.write(host.disk().resolve("plain.conf"), config.toWgQuick(KEY_FILE)));
-        return config.addresses().get(0);
+    /** Embeds a manager, and answers a public key with a wg-quick file. */
+    public static final class Application {
+        private Application() {}
+
+        public static void main(String[] arguments) {
+            EmbeddedManager manager = EmbeddedManager.builder(
+                            Path.of(System.getenv("FABRIC_DATA")), List.of(System.getenv("ADDRESS")), "test".repeat(8))
+                    .name(System.getenv("FABRIC_NAME"))
+                    .tunnel()
+                    .start();
+            Javalin.create(config -> {
+                        config.registerPlugin(new FabricPlugin(manager));
+                        config.routes.post(
+                                "/plain",
+                                request -> request.result(join(
+                                        manager.fabric(), field -> Objects.requireNonNull(request.formParam(field)))));
+                    })
+                    .start();
+            manager.ready().join();
+            System.out.println(READY);
+        }
+
+        private static String join(EmbeddedFabric fabric, UnaryOperator<String> form) {
+            String name = form.apply("name");
+            Endpoint endpoint = form.apply("endpoint").isEmpty() ? null : Endpoint.parse(form.apply("endpoint"));
+            return fabric.nodes()
+                    .joinPlain(
+                            new RequestId(name),
+                            form.apply("token"),
+                            new NodeName(name),
+                            PublicKey.parse(form.apply("key")),
+                            endpoint)
+                    .thenCompose(node -> fabric.configs().get(node.id()))
+                    .toCompletableFuture()
+                    .join()
+                    .toWgQuick(KEY_FILE);
+        }
     }
 }

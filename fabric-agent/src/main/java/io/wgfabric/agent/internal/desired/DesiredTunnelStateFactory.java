@@ -79,9 +79,9 @@ public final class DesiredTunnelStateFactory {
     }
 
     public static ForwardingConfigurator.Config forwarding(Netmap netmap, Member self) {
-        boolean relays = (netmap.isHubAndSpoke() && HubSelector.canForward(self)) || self.isGateway();
+        boolean isHub = (netmap.isHubAndSpoke() && HubSelector.canForward(self)) || self.isGateway();
         return new ForwardingConfigurator.Config(
-                relays, netmap.pools(), self.subnetRoutes(), netmap.subnetsOfOthers(self));
+                isHub, netmap.pools(), self.subnetRoutes(), netmap.subnetsOfOthers(self));
     }
 
     public static boolean isExitNode(Member member) {

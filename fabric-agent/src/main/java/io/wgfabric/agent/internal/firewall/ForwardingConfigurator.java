@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Enables IP forwarding on a relay, subnet router or exit node. The {@link PacketFilter} decides which
+ * Enables IP forwarding on a hub, subnet router or exit node. The {@link PacketFilter} decides which
  * packets enter and leave the overlay.
  *
  * <p>An interface on which
@@ -51,12 +51,12 @@ public final class ForwardingConfigurator {
      * The traffic that a node forwards.
      *
      * @param localSubnets the subnets behind this node; a /0 makes it an exit node
-     * @param remoteSubnets the subnets behind other nodes, to which it forwards if it relays
+     * @param remoteSubnets the subnets behind other nodes, to which it forwards as a hub
      * @param withoutSnat the local subnets to which it forwards without source NAT
      * @param declined the parts of the remote subnets with which this host and its networks exchange no traffic
      */
     public record Config(
-            boolean relays,
+            boolean isHub,
             List<Prefix> pools,
             List<Prefix> localSubnets,
             List<Prefix> remoteSubnets,
@@ -73,22 +73,22 @@ public final class ForwardingConfigurator {
         }
 
         /** Creates the configuration of a host with default settings. */
-        public Config(boolean relays, List<Prefix> pools, List<Prefix> localSubnets, List<Prefix> remoteSubnets) {
-            this(relays, pools, localSubnets, remoteSubnets, List.of(), List.of());
+        public Config(boolean isHub, List<Prefix> pools, List<Prefix> localSubnets, List<Prefix> remoteSubnets) {
+            this(isHub, pools, localSubnets, remoteSubnets, List.of(), List.of());
         }
 
         /** Returns a copy with the settings of this host's administrator. */
         public Config withHostSettings(List<Prefix> newWithoutSnat, List<Prefix> newDeclined) {
-            return new Config(relays, pools, localSubnets, remoteSubnets, newWithoutSnat, newDeclined);
+            return new Config(isHub, pools, localSubnets, remoteSubnets, newWithoutSnat, newDeclined);
         }
 
         /**
          * Returns a copy that forwards only to the prefixes that this host advertises. Advertising a pool permits
-         * relaying.
+         * forwarding as a hub.
          */
         public Config restrictTo(List<Prefix> advertised) {
             return new Config(
-                    relays && pools.stream().anyMatch(advertised::contains),
+                    isHub && pools.stream().anyMatch(advertised::contains),
                     pools,
                     localSubnets.stream().filter(advertised::contains).toList(),
                     remoteSubnets,
@@ -111,7 +111,7 @@ public final class ForwardingConfigurator {
         }
 
         public boolean isEmpty() {
-            return !relays && localSubnets.isEmpty();
+            return !isHub && localSubnets.isEmpty();
         }
     }
 
@@ -173,7 +173,7 @@ public final class ForwardingConfigurator {
         }
         Set<String> required = sysctls.interfaces();
         if (config.localSubnets().stream().noneMatch(subnet -> subnet.isV4() == v4)) {
-            required.retainAll(config.relays() ? interfaces : Set.of());
+            required.retainAll(config.isHub() ? interfaces : Set.of());
         }
         Set<String> selected = sysctls.select(required, owned);
         for (String name : owned) {
@@ -187,11 +187,11 @@ public final class ForwardingConfigurator {
     private void enable(Config config, Map<Boolean, Set<String>> owned) throws IOException {
         String error = firewall.apply(TABLE, renderRules(owned));
         if (!error.isEmpty()) {
-            warn("Subnet routes are disabled, and so is relaying of IPv6 before Linux 6.17: " + error);
+            warn("Subnet routes are disabled, and so is forwarding IPv6 as a hub before Linux 6.17: " + error);
         }
         for (Map.Entry<Boolean, Set<String>> entry : owned.entrySet()) {
             for (String name : entry.getValue()) {
-                if (error.isEmpty() || (config.relays() && interfaces.contains(name))) {
+                if (error.isEmpty() || (config.isHub() && interfaces.contains(name))) {
                     new ForwardingSysctls(sysctlRoot, entry.getKey()).enable(name);
                 }
             }

@@ -142,7 +142,7 @@ public final class PacketFilterRenderer {
         Chain chain = table.chain("from_overlay")
                 .add("ct state related accept")
                 .add("iifname " + deviceInterface + " ct direction reply " + CHECK_REPLY);
-        if (config.forwarding().relays()) {
+        if (config.forwarding().isHub()) {
             chain.add(table.notIn("daddr", local), to(config.overlayPrefixes()), "goto " + relay().name());
         }
         return acceptDevicesToHost(chain)

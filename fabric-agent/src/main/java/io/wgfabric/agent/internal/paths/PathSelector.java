@@ -56,13 +56,10 @@ final class PathSelector {
      */
     boolean select(PathInput input, List<Member> members) throws IOException {
         List<Member> peers = withTunnel(input, members);
-        Set<NodeId> fixed = ids(peers.stream().filter(peer -> peer.endpoints().isFixed()));
-        if (!fixed.isEmpty()) {
-            // A node may have replaced its agent with plain WireGuard.
-            retainConnections(peer -> !fixed.contains(peer));
-        }
+
         Map<NodeId, PeerPath> onDemand = selectOnDemand(
-                input, peers.stream().filter(peer -> !fixed.contains(peer.id())).toList());
+                input,
+                peers.stream().filter(peer -> !peer.endpoints().isFixed()).toList());
         boolean affectsOthers = false;
         for (Member peer : peers) {
             PeerPath path = Objects.requireNonNullElseGet(onDemand.get(peer.id()), () -> fixedPath(input, peer));
@@ -179,10 +176,7 @@ final class PathSelector {
     /** Forgets the nodes that do not match. */
     void retain(Predicate<NodeId> keep) {
         selected.keySet().removeIf(keep.negate());
-        retainConnections(keep);
-    }
 
-    private void retainConnections(Predicate<NodeId> keep) {
         active.retain(keep);
         for (InterfaceSlot slot : InterfaceSlot.values()) {
             connections.retain(slot, keep);

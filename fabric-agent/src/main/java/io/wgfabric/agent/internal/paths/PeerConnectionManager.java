@@ -66,6 +66,9 @@ public final class PeerConnectionManager implements AutoCloseable {
     /** The time that a starting agent has to reach a relay before it opens its NAT for all peers. */
     private static final long FIRST_ANNOUNCEMENT_MILLIS = 3_000;
 
+    /** Keeps a peer that sends from ever new ports from causing one reconcile pass after another. */
+    private static final long MIN_CORRECTION_INTERVAL_MILLIS = 1_000;
+
     /** The most packets that all connections hold together. */
     private static final int MAX_HELD_PACKETS = 4_096;
 
@@ -386,6 +389,7 @@ public final class PeerConnectionManager implements AutoCloseable {
         private final PeerConnection connection;
         private volatile ConnectionSnapshot snapshot;
         private @Nullable Endpoint observed;
+        private long correctedAt = PathState.NEVER;
         private boolean isCommitted;
 
         // The peer's last direct message came from this endpoint to this socket, so packets to it leave from there.
@@ -414,7 +418,11 @@ public final class PeerConnectionManager implements AutoCloseable {
             connection.observe(entry, isLive);
             publish();
             PathState state = connection.state();
-            if (current != null && !current.equals(previous) && !new NetworkPath.Direct(current).equals(state.path())) {
+            boolean roamedAway = current != null
+                    && !current.equals(previous)
+                    && !new NetworkPath.Direct(current).equals(state.path());
+            if (roamedAway && nowMillis() - correctedAt >= MIN_CORRECTION_INTERVAL_MILLIS) {
+                correctedAt = nowMillis();
                 listener.onConnectionChange(node, state.isConnected());
             }
         }

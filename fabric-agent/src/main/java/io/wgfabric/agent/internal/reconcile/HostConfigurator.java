@@ -232,11 +232,11 @@ public final class HostConfigurator implements HostNetwork {
         }
         ForwardingConfigurator.Config allowed = requested.restrictTo(advertised);
         if (!allowed.equals(requested) && !requested.equals(lastRestricted)) {
-            boolean relayingDenied = requested.relays() && !allowed.relays();
+            boolean hubDenied = requested.isHub() && !allowed.isHub();
             List<Prefix> denied = new ArrayList<>(requested.localSubnets());
             denied.removeAll(allowed.localSubnets());
-            String message = relayingDenied
-                    ? "Not relaying traffic for other nodes; to allow it, add 'hub' to the list"
+            String message = hubDenied
+                    ? "Not forwarding traffic for other nodes; to allow it, add 'hub' to the list"
                             + " given to 'fabric peer advertise-routes'"
                     : "Not forwarding to unadvertised subnets " + denied + "; see 'fabric peer advertise-routes'";
             LOGGER.log(Level.WARNING, message);

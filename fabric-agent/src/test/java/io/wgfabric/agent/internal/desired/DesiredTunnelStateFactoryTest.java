@@ -303,7 +303,7 @@ class DesiredTunnelStateFactoryTest {
         Member router = exitNode(3);
         assertFalse(
                 DesiredTunnelStateFactory.forwarding(netmap(peer, hub, router), hub)
-                        .relays(),
+                        .isHub(),
                 "in a mesh");
         Netmap netmap = netmapOf(prefixes("10.0.0.0/24"), List.of(peer, hub, router), Topology.HUB, null);
 

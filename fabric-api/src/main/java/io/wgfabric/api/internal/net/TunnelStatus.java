@@ -3,6 +3,7 @@ package io.wgfabric.api.internal.net;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.TextEnum;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -78,12 +79,14 @@ public record TunnelStatus(
     }
 
     /**
-     * Parses a tunnel report from its text form.
+     * Parses a tunnel report from its text form. Ignores {@code NAME=VALUE} fields, which a later release may add.
      *
      * @throws IllegalArgumentException if the text is not a valid tunnel report
      */
     public static TunnelStatus parse(String text) {
-        String[] fields = text.split(" ", -1);
+        String[] fields = Stream.of(text.split(" ", -1))
+                .filter(field -> !field.contains("="))
+                .toArray(String[]::new);
         if (fields.length != 2 && fields.length != 3) {
             throw new IllegalArgumentException(FORMAT_ERROR);
         }

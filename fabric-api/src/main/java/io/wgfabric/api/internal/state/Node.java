@@ -118,6 +118,11 @@ public record Node(
         return enrollment.role == NodeRole.MGMT;
     }
 
+    /** Returns whether the node runs an agent. Devices and plain WireGuard nodes do not, and send no heartbeats. */
+    public boolean hasAgent() {
+        return !isDevice() && !endpoints().isFixed();
+    }
+
     public boolean isDevice() {
         return enrollment.role == NodeRole.DEVICE;
     }

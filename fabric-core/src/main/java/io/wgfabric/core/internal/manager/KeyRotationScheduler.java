@@ -52,7 +52,7 @@ final class KeyRotationScheduler {
             if (node.rotation() != null) {
                 return List.of();
             }
-            if (node.isActive() && !node.isDevice() && !node.endpoints().isFixed()) {
+            if (node.isActive() && node.hasAgent()) {
                 active++;
                 if (isOld(node, maxAge, now) || hasStalePsk(node, generation)) {
                     candidates.add(node);

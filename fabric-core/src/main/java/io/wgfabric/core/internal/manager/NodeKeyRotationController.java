@@ -144,7 +144,7 @@ final class NodeKeyRotationController {
         StateVersion target = new StateVersion(view.stateVersion().epoch(), rotation.phaseRevision());
         return view.nodes().stream()
                 .filter(Node::isActive)
-                .filter(node -> !node.isDevice() && HubAndSpokeNetmapFactory.affects(view, rotating, node))
+                .filter(node -> node.hasAgent() && HubAndSpokeNetmapFactory.affects(view, rotating, node))
                 .map(Node::id)
                 .filter(id -> !isConverged(id, target))
                 .toList();

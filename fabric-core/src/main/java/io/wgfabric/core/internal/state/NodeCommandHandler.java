@@ -64,6 +64,9 @@ final class NodeCommandHandler {
         if (node.isManager() != (command.services() != null)) {
             return rejected(node.id(), Reason.INVALID, MessageCode.NODE_SERVICES_INVALID);
         }
+        if (node.endpoints().isFixed() != command.endpoints().isFixed()) {
+            return rejected(node.id(), Reason.INVALID, MessageCode.PLAIN_NODE_CHANGED, node.name());
+        }
         CommandHandlerResult levelRejection = FeatureLevelUpgradeHandler.validate(tx, node.id(), command.services());
         if (levelRejection != null) {
             return levelRejection;

@@ -11,6 +11,7 @@ import io.wgfabric.api.net.PoolUsage;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.AddDeviceRequest;
 import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.crypto.OperatorCredential;
 import io.wgfabric.core.internal.service.AgentlessDeviceMessages.DeviceImportPreview;
@@ -78,9 +79,13 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.databind.DeserializationContext;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.ObjectReader;
+import tools.jackson.databind.ValueDeserializer;
+import tools.jackson.databind.deser.DeserializationProblemHandler;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 
@@ -93,7 +98,8 @@ public final class RestFabricClient implements FabricClient {
     private static final ObjectReader READER = Json.mapper()
             .reader()
             .without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-            .without(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES);
+            .without(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
+            .withHandler(new UnknownPolicyFieldHandler());
 
     private final Supplier<ControlPlaneClient> transport;
     private final Consumer<List<String>> managersListener;
@@ -156,7 +162,7 @@ public final class RestFabricClient implements FabricClient {
     }
 
     @Override
-    public ManagerResponse<List<TunnelInfo>> listPairs(String node) {
+    public ManagerResponse<List<TunnelInfo>> listTunnels(String node) {
         return list(nodePath(node) + "/tunnels", TunnelInfo.class);
     }
 
@@ -595,5 +601,22 @@ public final class RestFabricClient implements FabricClient {
     static FabricClientException unreadable(JacksonException cause) {
         String message = "cannot parse the manager's response; check whether it runs a newer version";
         return failure(message, new ControlPlaneException(200, "unreadable", message, cause));
+    }
+
+    /** An unknown field of a policy may restrict access. A caller that edits the policy must not drop it unnoticed. */
+    private static final class UnknownPolicyFieldHandler extends DeserializationProblemHandler {
+        @Override
+        public boolean handleUnknownProperty(
+                DeserializationContext context,
+                JsonParser parser,
+                ValueDeserializer<?> deserializer,
+                Object target,
+                String name) {
+            if (deserializer.handledType() == AccessPolicy.class || deserializer.handledType() == AccessRule.class) {
+                return context.reportInputMismatch(
+                        deserializer, "the access policy has the unknown field '%s'; upgrade this client", name);
+            }
+            return false;
+        }
     }
 }

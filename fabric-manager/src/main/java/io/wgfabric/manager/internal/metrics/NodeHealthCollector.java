@@ -65,7 +65,7 @@ public final class NodeHealthCollector implements MultiCollector {
     public MetricSnapshots collect() {
         FabricStateView view = views.get();
         List<NodeHealth> all = view.nodes().stream()
-                .filter(node -> node.isActive() && !node.isDevice() && isPresenceKnown(node.id()))
+                .filter(node -> node.isActive() && node.hasAgent() && isPresenceKnown(node.id()))
                 .map(node -> health(view, node))
                 .filter(NodeHealth::isRelevant)
                 .sorted(PRIORITY)

@@ -65,7 +65,7 @@ final class MeshSettingsResource {
                         .toList(),
                 preshared.enabled(),
                 view.nodes().stream()
-                        .filter(node -> node.isActive() && !node.isDevice() && presence.hasTunnel(node.id()))
+                        .filter(node -> node.isActive() && node.hasAgent() && presence.hasTunnel(node.id()))
                         .filter(node -> !node.keys().equals(node.keys().withGeneration(preshared.activeGeneration())))
                         .count());
     }

@@ -3,6 +3,7 @@ package io.wgfabric.manager.internal.rest;
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.validated;
 
 import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.SigningKeyVersions;
 import io.wgfabric.core.internal.crypto.PemFiles;
@@ -80,7 +81,7 @@ final class SigningKeyResource {
      */
     private int countOutdatedNodes(int activeGeneration, FabricStateView view) {
         return (int) view.nodes().stream()
-                .filter(node -> !node.isDevice())
+                .filter(Node::hasAgent)
                 .map(node -> context.presence().last(node.id()))
                 .filter(last -> last.isEmpty() || last.get().heartbeat().caGeneration() != activeGeneration)
                 .count();

@@ -167,7 +167,7 @@ final class StatusResource {
         EnumSet.complementOf(EnumSet.of(NodeInfo.Status.REMOVED)).forEach(status -> counts.put(status.text(), 0));
         for (Node node : view.nodes()) {
             // Skip active devices: a phone that is switched off must not trigger an alert.
-            if (!node.isDevice() || !node.isActive()) {
+            if (node.hasAgent() || !node.isActive()) {
                 counts.merge(NodeInfoMapper.status(node, context.presence()), 1, Integer::sum);
             }
         }

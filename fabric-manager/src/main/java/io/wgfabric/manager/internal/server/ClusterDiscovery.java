@@ -130,7 +130,7 @@ public final class ClusterDiscovery {
                 return unseal(request.nonce(), body, DiscoveryResponse.class);
             }
             throw new IOException(member + " rejected the discovery request: "
-                    + Json.mapper().readValue(body, ProblemDetails.class).detail());
+                    + Json.readTolerant(body, ProblemDetails.class).detail());
         } catch (CryptoException | JacksonException e) {
             throw new IOException(
                     member + " sent an invalid discovery response: check that it serves the manager API under "
@@ -253,7 +253,7 @@ public final class ClusterDiscovery {
     }
 
     private <T> T unseal(String purpose, byte[] sealed, Class<T> type) {
-        return Json.mapper().readValue(sealer.unseal(purpose, Bytes.of(sealed)), type);
+        return Json.readTolerant(sealer.unseal(purpose, Bytes.of(sealed)), type);
     }
 
     /**

@@ -183,18 +183,6 @@ public final class ControlPlaneClient implements AutoCloseable {
         return call(method, path, body, responseType, UUID.randomUUID().toString(), timeout, RETRY_TIMEOUT);
     }
 
-    /** Sends a request to one manager without retrying. */
-    public <T> T callOnce(
-            String manager,
-            String method,
-            String path,
-            @Nullable Object body,
-            Class<T> responseType,
-            Duration timeout) {
-        String requestId = UUID.randomUUID().toString();
-        return execute(clients.get(manager, false), manager, method, path, body, responseType, requestId, timeout);
-    }
-
     private <T> T call(
             String method,
             String path,

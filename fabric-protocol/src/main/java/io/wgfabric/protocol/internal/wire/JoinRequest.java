@@ -42,7 +42,11 @@ public record JoinRequest(
         Objects.requireNonNull(token);
         Objects.requireNonNull(role);
         keys.requireValidForAgent(role);
-        Objects.requireNonNull(endpoints);
+        if (endpoints.isFixed()) {
+            // Otherwise, a node could exempt itself from key rotation.
+            throw new IllegalArgumentException(
+                    "only an application that embeds a manager can join a plain WireGuard node");
+        }
         Objects.requireNonNull(certificateRequest);
     }
 

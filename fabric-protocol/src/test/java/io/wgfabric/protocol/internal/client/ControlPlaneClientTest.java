@@ -58,7 +58,7 @@ class ControlPlaneClientTest {
             ControlPlaneClient client = new ControlPlaneClient(SSLContext.getDefault(), List.of(address), null);
             ControlPlaneException thrown = assertThrows(
                     ControlPlaneException.class,
-                    () -> client.callOnce(address, "GET", "/healthz", null, Void.class, Duration.ofSeconds(5)));
+                    () -> client.call("GET", "/healthz", null, Void.class, Duration.ofSeconds(5)));
             assertEquals("unreachable", thrown.slug());
             assertEquals(
                     "manager " + address
