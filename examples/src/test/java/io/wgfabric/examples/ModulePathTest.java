@@ -45,8 +45,10 @@ class ModulePathTest {
     @BeforeAll
     static void compile() throws IOException {
         List<String> arguments = new ArrayList<>(List.of("-proc:none", "-p", libraries(), "-d", classes.toString()));
-        try (Stream<Path> sources = Stream.concat(Files.list(APPLICATION), Files.list(EXAMPLES))) {
-            sources.filter(file -> !file.getFileName().toString().matches("(Spring|Tomcat|Infinispan).*"))
+        try (Stream<Path> application = Files.list(APPLICATION);
+                Stream<Path> examples = Files.list(EXAMPLES)) {
+            Stream.concat(application, examples)
+                    .filter(file -> !file.getFileName().toString().matches("(Spring|Tomcat|Infinispan).*"))
                     .forEach(file -> arguments.add(file.toString()));
         }
         assertEquals(0, ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments.toArray(String[]::new)));
