@@ -116,7 +116,7 @@ final class AuditLogChecker {
     private static String requestKey(AuditEntry entry) {
         Actor.Kind kind = entry.actor().kind();
         boolean isClient = kind == Actor.Kind.OPERATOR || kind == Actor.Kind.TOKEN;
-        return kind + (isClient ? "" : "/" + entry.actor().id()) + "/" + entry.requestId();
+        return kind.text() + (isClient ? "" : "/" + entry.actor().id()) + "/" + entry.requestId();
     }
 
     synchronized long entryCount() {

@@ -6,13 +6,11 @@ import io.wgfabric.agent.internal.wireguard.Reconciler;
 import io.wgfabric.agent.internal.wireguard.WireGuardBackend;
 import io.wgfabric.agent.internal.wireguard.WireGuardChange;
 import io.wgfabric.api.net.Address;
-import java.net.URISyntaxException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.bouncycastle.math.ec.rfc7748.X25519;
 
 /**
  * A subprocess that simulates an agent crash. It reconciles like the agent and halts after a given number of changes.
@@ -38,17 +36,6 @@ final class CrashingAgentProcess {
         Runtime.getRuntime().halt(maxChanges < changes.size() ? CRASH_EXIT_CODE : 0);
     }
 
-    /** Returns the class path for the subprocess. Works even if the tests run in their own class loader. */
-    private static String classPath() throws URISyntaxException {
-        List<String> entries = new ArrayList<>();
-        for (Class<?> type :
-                List.of(CrashingAgentProcess.class, WireGuardBackendFactory.class, Address.class, X25519.class)) {
-            var location = type.getProtectionDomain().getCodeSource().getLocation();
-            entries.add(Path.of(location.toURI()).toString());
-        }
-        return String.join(":", entries);
-    }
-
     /** Runs the subprocess and returns whether it crashed before applying all changes. */
     static boolean runUntilCrash(WireGuardTestbed.Node node, KeyRotationStateFixture stage, Address peer, int changes)
             throws Exception {
@@ -58,7 +45,7 @@ final class CrashingAgentProcess {
                 "-XX:+UseSerialGC",
                 "-Xshare:auto",
                 "-cp",
-                classPath(),
+                System.getProperty("java.class.path"),
                 CrashingAgentProcess.class.getName()));
         command.addAll(
                 List.of(node.interfaceName, node.namespace, stage.name(), peer.toString(), Integer.toString(changes)));
