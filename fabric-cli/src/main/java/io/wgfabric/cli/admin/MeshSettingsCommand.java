@@ -102,8 +102,7 @@ public final class MeshSettingsCommand {
                 names = "--pre-shared-keys",
                 paramLabel = "on|off",
                 converter = ToggleConverter.class,
-                description = "Add a pre-shared key (PSK) to every tunnel. Upgrade all agents first:"
-                        + " an agent without PSK support rejects the new configuration.")
+                description = "Add a pre-shared key (PSK) to every tunnel. This rotates the keys of all nodes.")
         private @Nullable Toggle presharedKeys;
 
         @Override

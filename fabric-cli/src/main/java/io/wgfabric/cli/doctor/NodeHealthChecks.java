@@ -158,7 +158,7 @@ final class NodeHealthChecks {
                                 "underlay",
                                 "node " + member.name() + " publishes the overlay address " + address
                                         + " as its endpoint",
-                                "upgrade that node, and check its --advertise option")));
+                                "correct the --advertise option of that node")));
         // A manager's current address is in the netmap.
         String advertise = identity.role() == NodeRole.PEER ? identity.advertise() : null;
         Stream<DiagnosticResult> resolved = Stream.concat(

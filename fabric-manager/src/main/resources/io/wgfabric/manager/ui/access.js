@@ -35,7 +35,7 @@ export function mount(container, context) {
       editor.update(current);
       render(problems,
         ...(cluster.policy?.failedTests ?? []).map((failure) => el("p", { class: "notice grave" }, `The active policy fails a test: ${failure}`)),
-        current.unfiltered.length > 0 && table("These nodes cannot enforce the policy. Current agents keep their tunnel down; older ones accept all traffic",
+        current.unfiltered.length > 0 && table("These nodes cannot enforce the policy, so they keep their tunnel down",
           ["Node", "Reason"], current.unfiltered.map((node) => [nodeLink(node.name), node.reason])));
       const fingerprint = JSON.stringify(versions);
       if (fingerprint !== lastFingerprint) {
