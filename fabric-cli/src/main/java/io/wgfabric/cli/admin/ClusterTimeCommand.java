@@ -30,10 +30,7 @@ public final class ClusterTimeCommand {
             ManagerResponse<StatusResponse> response = client.api().getStatus();
             StatusResponse status = response.value();
             ClusterTimeInfo time = status.time();
-            if (time == null) {
-                throw new IOException(
-                        "manager " + status.manager().name() + " does not report the cluster time; upgrade it");
-            }
+            
             String text = "Cluster   " + time.stateTime() + "\nManagers  " + TableCellFormatter.text(time.clusterTime())
                     + "\nOffset    " + TableCellFormatter.text(time.offsetMillis()) + " ms on "
                     + status.manager().name() + '\n'

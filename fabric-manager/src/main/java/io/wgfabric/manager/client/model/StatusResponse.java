@@ -56,7 +56,7 @@ public record StatusResponse(
         List<Prefix> pools,
         String engine,
         RaftInfo raft,
-        @Nullable ClusterTimeInfo time,
+        ClusterTimeInfo time,
         @Nullable PolicyProblems policy,
         String version) {
     /**

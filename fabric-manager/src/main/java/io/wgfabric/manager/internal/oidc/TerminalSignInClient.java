@@ -114,15 +114,7 @@ public final class TerminalSignInClient {
         return post(client, "/v1/sign-in/token", request, UserTokenResponse.class);
     }
 
-    private static <T> T post(ControlPlaneClient client, String path, @Nullable Object body, Class<T> type)
-            throws IOException {
-        try {
-            return client.call("POST", path, body, type, RESPONSE_TIMEOUT);
-        } catch (ControlPlaneException e) {
-            if (e.status() == 404) {
-                throw new IOException("the manager is too old for single sign-on with this CLI; upgrade it first", e);
-            }
-            throw e;
-        }
-    }
+private static <T> T post(ControlPlaneClient client, String path, @Nullable Object body, Class<T> type) {
+return client.call("POST", path, body, type, RESPONSE_TIMEOUT);
+}
 }
