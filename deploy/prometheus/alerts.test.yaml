@@ -368,6 +368,24 @@ tests:
       - eval_time: 8m
         alertname: FabricNodesUnfiltered
         exp_alerts: []
+  - name: 'FabricReconcileFailing'
+    interval: 1m
+    input_series:
+      - series: 'fabric_node_condition{instance="m1",job="fabric",node="web-1",condition="reconcile_failing"}'
+        values: '0 1x6 0'
+      - series: 'fabric_node_condition{instance="m2",job="fabric",node="web-1",condition="reconcile_failing"}'
+        values: '0x8'
+    alert_rule_test:
+      - eval_time: 7m
+        alertname: FabricReconcileFailing
+        exp_alerts:
+          - exp_labels: {job: fabric, node: web-1, severity: warning}
+            exp_annotations:
+              summary: 'Node web-1 cannot apply its configuration'
+              runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#configuration-not-applied'
+      - eval_time: 8m
+        alertname: FabricReconcileFailing
+        exp_alerts: []
   - name: 'FabricNetmapRejected'
     interval: 1m
     input_series:

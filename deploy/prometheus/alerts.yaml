@@ -155,6 +155,14 @@ groups:
           summary: 'Node {{ $labels.node }} cannot enforce the access policy'
           runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#access-policy-not-enforced'
 
+      - alert: FabricReconcileFailing
+        expr: max by (job, node) (node:fabric_node_condition:max{condition="reconcile_failing"}) == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Node {{ $labels.node }} cannot apply its configuration'
+          runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#configuration-not-applied'
+
       - alert: FabricNetmapRejected
         expr: max by (job, node) (fabric_node_condition{condition="netmap_rejected"}) == 1
         labels: {severity: critical}

@@ -64,6 +64,11 @@ public final class AccessPolicyCommand {
                 names = "--merge-tenants",
                 description = "Confirm a change that connects tenants or removes the rules of a tenant.")
         boolean mergeTenants;
+
+@Mixin
+RolloutOption rollout = new RolloutOption();
+
+
     }
 
     @Command(
@@ -82,7 +87,7 @@ public final class AccessPolicyCommand {
             AccessPolicy policy = read(input.file());
             printer.print(
                     client.api().setPolicy(policy, mergeTenants),
-                    effect -> "Applied the policy: " + formatSummary(effect));
+                    effect -> "Applied the policy: " + formatSummary(effect)); rollout.report(client.api(), printer);
         }
     }
 
@@ -228,7 +233,7 @@ public final class AccessPolicyCommand {
                     policy.isMissingNode() ? api.removePolicy(mergeTenants) : api.setPolicyJson(policy, mergeTenants),
                     effect -> policy.isMissingNode()
                             ? "Removed the policy: all traffic between nodes is allowed.\n" + formatImpact(effect)
-                            : "Restored policy version " + target + ": " + formatSummary(effect));
+                            : "Restored policy version " + target + ": " + formatSummary(effect)); rollout.report(client.api(), printer);
         }
     }
 }

@@ -176,14 +176,18 @@ public final class NodeCommand {
                 description = "Quarantine duration, e.g. 15m or 7d. Default: until 'fabric node release'.")
         private @Nullable Duration duration;
 
+@Mixin
+private RolloutOption rollout = new RolloutOption();
+
+
+
         @Override
         protected void run() throws IOException {
             printer.print(client.api().quarantineNode(node, reason, duration), row -> {
                 String until = duration == null
                         ? ""
                         : " until " + Objects.toString(row.lifecycle().statusUntil(), "");
-                return "Quarantined node " + row.name() + until + ": " + reason + "\n";
-            });
+                return "Quarantined node " + row.name() + until + ": " + reason + "\n"; }); rollout.report(client.api(), printer);
         }
     }
 
@@ -440,12 +444,17 @@ public final class NodeCommand {
         @Mixin
         private ConfirmationPrompt confirmation = new ConfirmationPrompt();
 
+@Mixin
+private RolloutOption rollout = new RolloutOption();
+
+
+
         @Override
         protected void run() throws IOException {
             confirmation.require("Permanently remove node " + node + "?");
             printer.print(
                     client.api().removeNode(node, reason, keepToken).json(),
-                    () -> "Removed node " + node + (keepToken ? ".\n" : " and revoked its join token.\n"));
+                    () -> "Removed node " + node + (keepToken ? ".\n" : " and revoked its join token.\n")); rollout.report(client.api(), printer);
         }
     }
 
@@ -475,7 +484,7 @@ public final class NodeCommand {
                     node.id(),
                     node.name(),
                     TableCellFormatter.role(node.role()),
-                    colorStatus(node.lifecycle().status()),
+                    statusCell(node),
                     TableCellFormatter.join(node.addresses()),
                     TimeFormat.formatRelative(node.lastSeen(), now),
                     text(node.rotation())));
@@ -510,7 +519,13 @@ public final class NodeCommand {
                 .orElse("-");
     }
 
-    static Object colorStatus(String status) {
+    private static Object statusCell(NodeInfo node) {
+String status = node.lifecycle().status();
+HeartbeatInfo heartbeat = node.heartbeat();
+return status.equals("online") && heartbeat != null && heartbeat.reconcileError() != null ? AnsiColor.YELLOW.of("online,degraded") : colorStatus(status);
+}
+
+static Object colorStatus(String status) {
         return switch (status) {
             case "online" -> AnsiColor.GREEN.of(status);
             case "suspect", "pending" -> AnsiColor.YELLOW.of(status);

@@ -21,6 +21,7 @@ function nodeIssues(node, cluster) {
   if (node.cause?.startsWith("cannot pass traffic")) return issue(true, [node.cause]);
   if (node.status === "offline") return issue(true, ["went offline ", relativeTime(node.statusSince), ". Check its agent, or remove the node if it no longer exists."], "Remove");
   if (node.status === "suspect") return issue(false, ["is missing heartbeats"]);
+  if (node.reconcileError) return issue(true, [`cannot apply its configuration: ${node.reconcileError}`]);
   if (node.drift) return issue(true, [`has configuration drift: ${node.drift}`], "Quarantine");
   return [];
 }

@@ -61,7 +61,8 @@ function peerTable(pairs) {
     }), "No active peers. Tunnels connect on demand.", { maxRows: MAX_PEER_ROWS });
 }
 
-const warnings = (node) => [node.filterError && `No packet filter: ${node.filterError}`, node.drift && `Configuration drift: ${node.drift}`]
+const warnings = (node) => [node.filterError && `No packet filter: ${node.filterError}`, node.reconcileError && `Cannot apply its configuration: ${node.reconcileError}`,
+  node.drift && `Configuration drift: ${node.drift}`]
   .map((text) => text && el("p", { class: "notice grave" }, text));
 
 async function findNode(idOrName) {

@@ -1,5 +1,6 @@
 package io.wgfabric.agent.internal.backend;
 
+import io.wgfabric.agent.internal.wireguard.PortInUseException;
 import io.wgfabric.agent.internal.routing.Iproute2Client;
 import io.wgfabric.agent.internal.routing.LinkMonitor;
 import io.wgfabric.agent.internal.routing.LinkStateCache;
@@ -46,6 +47,10 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
     private final LinkStateCache cache;
     private final PolicyRoutingRules rules;
     private final Set<PublicKey> ownKeys;
+
+/** The interfaces that belonged to this node when they were last read. */
+private final Set<String> ownInterfaces = new HashSet<>();
+
     private @Nullable AppliedRouting appliedRouting;
 
     /**
@@ -138,7 +143,7 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
 
     private ObservedInterfaceState read(
             String name, Iproute2Client.@Nullable LinkSnapshot snapshot, @Nullable Set<PublicKey> peerFilter) {
-        if (snapshot == null) {
+        if (snapshot == null) { ownInterfaces.remove(name);
             return ObservedInterfaceState.absent();
         }
         WireGuardState state;
@@ -152,7 +157,7 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
             }
             throw e;
         }
-        requireOwned(name, state);
+        ownInterfaces.remove(name); requireOwned(name, state); ownInterfaces.add(name);
         Iproute2Client.LinkState link = snapshot.link();
         return new ObservedInterfaceState(
                 true,
@@ -281,8 +286,7 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
     public final void tearDown() {
         cache.invalidate();
         for (String name : List.of(names.get(ObservedWireGuardState.SPARE), names.get(ObservedWireGuardState.MAIN))) {
-            if (read(name, iproute.query(List.of(name)).get(name), Set.of()).exists()) {
-                delete(name);
+            if (existsAndIsOwned(name)) { delete(name); ownInterfaces.remove(name);
             } else {
                 cleanUp(name);
             }
@@ -290,7 +294,17 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
         cache.invalidate();
     }
 
-    private final class LinkChangeApplier implements WireGuardChange.LinkVisitor {
+    /** Falls back to the last read, because an interface that can no longer be configured must still be deleted. */
+private boolean existsAndIsOwned(String name) {
+try {
+return read(name, iproute.query(List.of(name)).get(name), Set.of()).exists();
+} catch (NetworkConfigException e) {
+if (ownInterfaces.contains(name)) { return true; }
+throw e;
+}
+}
+
+private final class LinkChangeApplier implements WireGuardChange.LinkVisitor {
         @Override
         public void createInterface(WireGuardChange.CreateInterface change) {
             create(names.get(change.slot()));
@@ -317,7 +331,7 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
             iproute.setLooseRpFilter(name);
             ProcessRunner.Result result = iproute.bringUp(name);
             if (!result.isSuccess() && result.stderr().contains("Address already in use")) {
-                throw portInUse(name, readState(name).listenPort());
+                throw new PortInUseException(name, readState(name).listenPort());
             }
             Iproute2Client.checkSuccess(result, "cannot bring up interface " + name);
             awaitUp(name);
@@ -336,13 +350,9 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
             } else if (before.listenPort() != 0) {
                 bind(name, before.listenPort());
             }
-            throw portInUse(name, change.port());
+            throw new PortInUseException(name, change.port());
         }
 
-        private NetworkConfigException portInUse(String name, int port) {
-            return new NetworkConfigException("interface " + name + " cannot listen on UDP port " + port
-                    + ": port is in use; stop the program that uses it, or choose a different port for this node");
-        }
 
         /** Sets the interface's private key. The same request carries the first batch of peers; the rest follow. */
         @Override

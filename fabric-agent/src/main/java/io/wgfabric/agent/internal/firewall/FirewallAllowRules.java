@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>Docker drops forwarded traffic that is not its own, unless the {@code DOCKER-USER} chain accepts it.
- *   <li>Tailscale's {@code ts-input} chain drops packets from 100.64.0.0/10 that arrive on other interfaces. The pools
- *       of older clusters are in that range.
+ *   <li>Tailscale's {@code ts-input} chain drops packets from 100.64.0.0/10 that arrive on other interfaces. A pool may
+ *       be in that range.
  *   <li>firewalld blocks most input and all forwarding on interfaces without a zone. The overlay interfaces are added
  *       to the {@code trusted} zone unless they already have one.
  * </ul>

@@ -81,9 +81,14 @@ public final class AgentlessDeviceGateway {
     private volatile Map<NodeId, ObservedPeerState> connectedDevices = Map.of();
     private final EndpointResolver resolver = new EndpointResolver();
     private Set<NodeId> dialed = Set.of();
-    private @Nullable GatewayKeys keys;
+    
+/** The only device keys that the interface can have; null if that is unknown. */
+private @Nullable Set<PublicKey> permitted;
+
+private @Nullable GatewayKeys keys;
     private @Nullable WireGuardBackend tunnel;
-    private String lastError = "";
+    private String loggedError = "";
+private String error = "";
 
     // This field and the next are confined to the reporter thread.
     private final Map<NodeId, LastReport> lastReports = new HashMap<>();
@@ -103,24 +108,24 @@ public final class AgentlessDeviceGateway {
         }
     }
 
-    private interface IoAction {
+    /** Returns the last error of the current reconcile pass, or an empty string. */
+public String error() { return error; }
+
+private interface IoAction {
         void run() throws IOException;
     }
 
-    /** Runs an action and logs I/O and network errors instead of throwing them. They must not disrupt the mesh. */
-    private void runLoggingErrors(IoAction action) {
-        try {
-            action.run();
+    /** Runs an action and returns whether it succeeded. Errors are not thrown, because they must not disrupt the mesh. */
+    private boolean runLoggingErrors(IoAction action) { try { action.run(); return true;
         } catch (IOException | NetworkConfigException e) {
             String message = "Cannot configure WireGuard for agentless devices: " + e.getMessage();
-            LOGGER.log(message.equals(lastError) ? Level.DEBUG : Level.ERROR, message);
-            lastError = message;
-        }
+            LOGGER.log(message.equals(loggedError) ? Level.DEBUG : Level.ERROR, message);
+            loggedError = message; error = message; return false; }
     }
 
     /**
      * Removes stale peers from the WireGuard interface for agentless clients. A peer is stale if it is no longer
-     * allowed or needs a new handshake.
+     * allowed or needs a new handshake. The interface is deleted if a removed device would otherwise keep its access.
      */
     public void removeStalePeers(Netmap netmap, Member self) {
         GatewaySettings gateways = self.isGateway() ? netmap.gateways() : null;
@@ -142,8 +147,7 @@ public final class AgentlessDeviceGateway {
             connectedDevices = Map.of();
             return;
         }
-        Map<NodeId, Endpoint> targets = dialTargets;
-        runLoggingErrors(() -> {
+        Map<NodeId, Endpoint> targets = dialTargets; boolean removed = runLoggingErrors(() -> {
             Map<PublicKey, ObservedPeerState> toRemove =
                     new HashMap<>(tunnel(currentKeys).read().main().peers());
             for (Member device : netmap.devices()) {
@@ -158,8 +162,10 @@ public final class AgentlessDeviceGateway {
                             .<WireGuardChange>map(
                                     key -> new WireGuardChange.RemovePeer(ObservedWireGuardState.MAIN, key))
                             .toList());
-            dialed = targets.keySet();
-        });
+            dialed = targets.keySet(); });
+Set<PublicKey> allowed = netmap.devices().stream().map(device -> device.keys().main()).collect(Collectors.toSet());
+boolean keepsRemovedDevice = !removed && (permitted == null || !allowed.containsAll(permitted));
+permitted = !keepsRemovedDevice || runLoggingErrors(() -> tunnel(currentKeys).tearDown()) ? allowed : null;
     }
 
     private boolean hasUnreportedHandshake(ObservedPeerState entry) {
@@ -167,8 +173,8 @@ public final class AgentlessDeviceGateway {
         return handshake != null && handshake.plus(REPORT_LAG).isAfter(clock.instant());
     }
 
-    /** Stores newly fetched keys, and records whether any are still missing. */
-    public void syncKeys(Netmap netmap, Member self) {
+    /** Starts a reconcile pass: stores newly fetched keys, and records whether any are still missing. */
+    public void syncKeys(Netmap netmap, Member self) { error = "";
         GatewaySettings gateways = netmap.gateways();
         if (gateways == null || !self.isGateway() || identity.interfaceName() == null) {
             missingKeys = false;
@@ -215,7 +221,7 @@ public final class AgentlessDeviceGateway {
                 }
             }
             connectedDevices = connected;
-            lastError = "";
+            loggedError = error;
         });
     }
 

@@ -66,7 +66,8 @@ public final class DataPlaneHealth {
         portSharingFailure = error.isEmpty() ? null : toReason(error);
     }
 
-    private static String toReason(String message) {
+    /** Shortens a message to what a heartbeat can carry. */
+static String toReason(String message) {
         String line = message.replaceAll("\\p{Cc}+", " ").strip();
         return line.substring(0, Math.min(line.length(), Heartbeat.MAX_REASON_LENGTH));
     }

@@ -18,7 +18,7 @@ public final class IdleHeartbeatSuppressor {
      * The cluster size from which a new netmap is reported one heartbeat later. Every node reports the same change, and
      * the managers should deliver it to all of them first.
      */
-    private static final int LARGE_CLUSTER = 50;
+    static final int LARGE_CLUSTER = 50;
 
     private final Supplier<Timing> timing;
 

@@ -1,5 +1,6 @@
 package io.wgfabric.agent.internal.netmap;
 
+import java.util.function.Supplier;
 import io.wgfabric.agent.internal.membership.CertificateRenewer;
 import io.wgfabric.agent.internal.membership.NodeClientFactory;
 import io.wgfabric.api.ApiProblemType;
@@ -146,9 +147,11 @@ public final class NetmapReceiver implements AutoCloseable {
         return removalReason;
     }
 
-    private interface NetmapUpdate {
-        Netmap apply() throws IOException;
-    }
+/** Returns why the current netmap is only in memory, or null if it is stored. */
+public @Nullable String storageError() { return netmapStore.storageError(); }
+
+/** Stores the current netmap if that has failed before. */
+public void retryStorage() { if (storageError() != null) { netmapStore.flush(); } }
 
     /** Makes a verified netmap the current one, if it contains this node. */
     private void accept(Netmap received) {
@@ -188,9 +191,9 @@ public final class NetmapReceiver implements AutoCloseable {
         }
 
         /** Applies a netmap update. Returns whether the watch stream is still usable. */
-        private boolean tryApply(NetmapUpdate update) {
+        private boolean tryApply(Supplier<Netmap> update) {
             try {
-                accept(update.apply());
+                accept(update.get());
                 return true;
             } catch (MissedNetmapDeltaException e) {
                 LOGGER.log(Level.INFO, "Requesting a full netmap: {0}", e.getMessage());
@@ -198,9 +201,7 @@ public final class NetmapReceiver implements AutoCloseable {
                 LOGGER.log(
                         Level.WARNING, "Ignoring an invalid network configuration from a manager: {0}", e.getMessage());
                 client.demoteStreamManager();
-            } catch (IOException e) {
-                LOGGER.log(Level.ERROR, e.getMessage());
-            }
+            } 
             return false;
         }
 

@@ -1,5 +1,9 @@
 package io.wgfabric.agent.internal.netmap;
 
+import java.util.Deque;
+import java.util.ArrayDeque;
+import java.lang.System.Logger.Level;
+import java.lang.System.Logger;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.StateVersion;
@@ -21,7 +25,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Verifies and persists the netmaps that a node receives. It accepts a netmap only if the cluster signed it and it is
  * not older than the latest version seen. That version is persisted before use, so replays and netmaps from a
- * superseded epoch are always rejected. Thread-safe.
+ * superseded epoch are rejected after a restart too. A netmap that cannot be stored is accepted nevertheless, or a local
+ * user could block revocations by filling the disk. Thread-safe.
  */
 public final class VerifiedNetmapStore {
     /**
@@ -30,7 +35,14 @@ public final class VerifiedNetmapStore {
      */
     private static final int MAX_GROWTH = 2;
 
-    private final NetmapCacheFile file;
+    /** The most deltas that wait in memory for the disk. At this limit, the node requests a new full netmap. */
+private static final int MAX_UNSAVED_DELTAS = 64;
+
+private static final Logger LOGGER = System.getLogger(VerifiedNetmapStore.class.getName());
+
+private record FullNetmap(SignedNetmap signed, Netmap netmap) {}
+
+private final NetmapCacheFile file;
     private final IdentityStore identityStore;
     private final NodeId self;
     private final NetmapVerifier verifier;
@@ -41,6 +53,9 @@ public final class VerifiedNetmapStore {
     private volatile StateVersion latestVersion;
     private volatile @Nullable VerifiedNetmap current;
     private volatile boolean needsFull;
+private volatile @Nullable String storageError;
+private @Nullable FullNetmap unsaved;
+private final Deque<String> unsavedDeltas = new ArrayDeque<>();
     private final AtomicLong rejectedCount = new AtomicLong();
 
     /** The sequence number of the oldest netmap signing key that is still accepted. */
@@ -127,7 +142,7 @@ public final class VerifiedNetmapStore {
     }
 
     /** Verifies and stores a full netmap that is given as a compact JWS. */
-    public Netmap accept(String compact) throws IOException {
+    public Netmap accept(String compact) {
         return accept(SignedNetmap.of(compact));
     }
 
@@ -135,9 +150,8 @@ public final class VerifiedNetmapStore {
      * Verifies and stores a netmap.
      *
      * @throws CryptoException if it fails verification or is older than the latest version seen
-     * @throws IOException if it cannot be stored, in which case it is not accepted
      */
-    public synchronized Netmap accept(SignedNetmap signed) throws IOException {
+    public synchronized Netmap accept(SignedNetmap signed) {
         VerifiedNetmap received;
         try {
             received = verifier.verify(signed, minSignerGeneration);
@@ -147,11 +161,11 @@ public final class VerifiedNetmapStore {
             rejectedCount.incrementAndGet();
             throw e;
         }
-        file.save(signed, received.stateVersion());
+        unsaved = new FullNetmap(signed, received.netmap()); unsavedDeltas.clear(); flush();
         current = received;
         latestVersion = received.stateVersion();
         needsFull = false;
-        updateTrustBundle(received.netmap());
+        
         minSignerGeneration = Math.max(minSignerGeneration, received.netmap().minSignerGeneration());
         return received.netmap();
     }
@@ -181,9 +195,8 @@ public final class VerifiedNetmapStore {
      * @param line see {@link io.wgfabric.protocol.internal.netmap.SignedNetmapDelta#line}
      * @throws CryptoException if it fails verification or does not produce a newer version
      * @throws MissedNetmapDeltaException if it does not apply to the current netmap, so that a full netmap is needed
-     * @throws IOException if it cannot be stored, in which case it is not accepted
      */
-    public synchronized Netmap acceptDelta(String line) throws IOException {
+    public synchronized Netmap acceptDelta(String line) {
         VerifiedNetmap base = current;
         if (base == null || base.stateVersion().isBefore(latestVersion)) {
             needsFull = true;
@@ -200,10 +213,33 @@ public final class VerifiedNetmapStore {
             rejectedCount.incrementAndGet();
             throw e;
         }
-        file.appendDelta(line);
+        unsavedDeltas.add(line); flush();
         current = next;
         latestVersion = next.stateVersion();
-        needsFull = file.deltaRatio() > maxGrowth;
+        needsFull = unsavedDeltas.isEmpty() ? file.deltaRatio() > maxGrowth : unsavedDeltas.size() >= MAX_UNSAVED_DELTAS;
         return next.netmap();
     }
+
+/** Stores the accepted updates that are not on disk yet. A failure is recorded in {@link #storageError}. */
+synchronized void flush() {
+try {
+FullNetmap full = unsaved;
+if (full != null) {
+file.save(full.signed(), full.netmap().stateVersion());
+updateTrustBundle(full.netmap());
+unsaved = null;
+}
+while (!unsavedDeltas.isEmpty()) {
+file.appendDelta(unsavedDeltas.element());
+unsavedDeltas.remove();
+}
+storageError = null;
+} catch (IOException e) {
+LOGGER.log(storageError == null ? Level.ERROR : Level.DEBUG, "Cannot store the netmap: {0}", e.getMessage());
+storageError = String.valueOf(e.getMessage());
+}
+}
+
+/** Returns why the current netmap is only in memory, or null if it is stored. */
+@Nullable String storageError() { return storageError; }
 }

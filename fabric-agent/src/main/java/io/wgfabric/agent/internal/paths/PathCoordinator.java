@@ -111,7 +111,7 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
      * @param departed the nodes that have left the netmap
      * @return whether the result affects more than the WireGuard entries of leaf peers
      */
-    public boolean select(PathInput input, List<Member> members, Set<NodeId> departed) throws IOException {
+    public boolean select(PathInput input, List<Member> members, Set<NodeId> departed) {
         PathSelector paths = Objects.requireNonNull(selector);
         if (!departed.isEmpty()) {
             paths.retain(peer -> !departed.contains(peer));
@@ -134,7 +134,7 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
         return manager;
     }
 
-    /** A failure does not end the pass, because removed peers must still lose their access. */
+    /** A failure does not end the pass, because established direct paths keep working. */
     private void sharePorts(PeerConnectionManager manager) {
         String cause = host.sharePorts(manager.sharedPorts());
         String error = cause.isEmpty() ? "" : "the agent cannot receive connectivity checks: " + cause;
@@ -149,7 +149,10 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
         return portSharingError;
     }
 
-    private List<RelayAddress> relays(Netmap netmap) {
+    /** Returns why a peer has no connection, or an empty string if all have one. */
+public String connectionError() { return selector == null ? "" : selector.error(); }
+
+private List<RelayAddress> relays(Netmap netmap) {
         List<RelayAddress> relays = new ArrayList<>();
         for (Member manager : netmap.members()) {
             if (localManager != null && manager.id().equals(self)) {

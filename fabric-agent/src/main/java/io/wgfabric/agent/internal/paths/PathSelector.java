@@ -1,5 +1,6 @@
 package io.wgfabric.agent.internal.paths;
 
+import java.util.HashSet;
 import io.wgfabric.agent.internal.paths.PeerConnectionManager.Update;
 import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
 import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
@@ -34,6 +35,9 @@ final class PathSelector {
     private final SessionHistory sessions;
     private final Map<NodeId, PeerPath> selected = new HashMap<>();
 
+/** The peers whose connection could not be created. The next selection tries again. */
+private final Set<NodeId> failed = new HashSet<>();
+
     /** @param active receives the connection on which each selection is based */
     PathSelector(PeerConnectionManager connections, ActiveConnections active, SessionHistory sessions) {
         this.connections = connections;
@@ -42,7 +46,7 @@ final class PathSelector {
     }
 
     /** Selects the path to every node to which this one has a tunnel, and closes all other connections. */
-    void selectAll(PathInput input) throws IOException {
+    void selectAll(PathInput input)  {
         List<Member> peers = withTunnel(input, input.netmap().members());
         retain(ids(peers.stream())::contains);
         var unused = select(input, peers);
@@ -54,7 +58,7 @@ final class PathSelector {
      *
      * @return whether the result affects more than the entries of leaf peers on the main interface
      */
-    boolean select(PathInput input, List<Member> members) throws IOException {
+    boolean select(PathInput input, List<Member> members)  {
         List<Member> peers = withTunnel(input, members);
 
         Map<NodeId, PeerPath> onDemand = selectOnDemand(
@@ -62,7 +66,7 @@ final class PathSelector {
                 peers.stream().filter(peer -> !peer.endpoints().isFixed()).toList());
         boolean affectsOthers = false;
         for (Member peer : peers) {
-            PeerPath path = Objects.requireNonNullElseGet(onDemand.get(peer.id()), () -> fixedPath(input, peer));
+            PeerPath path = peer.endpoints().isFixed() ? fixedPath(input, peer) : onDemand.getOrDefault(peer.id(), PeerPath.NONE);
             PeerPath previous = selected.put(peer.id(), path);
             affectsOthers |= path.spare() != null || (!peer.isLeafPeer() && !path.equals(previous));
         }
@@ -85,8 +89,10 @@ final class PathSelector {
                 tunnel.endpoint(), null, false, Math.max(tunnel.keepaliveSeconds(), renewalKeepalive(input, peer)));
     }
 
-    private Map<NodeId, PeerPath> selectOnDemand(PathInput input, List<Member> peers) throws IOException {
-        Map<NodeId, ConnectionSnapshot> mains = update(input, peers, InterfaceSlot.MAIN);
+    private Map<NodeId, PeerPath> selectOnDemand(PathInput input, List<Member> members) {
+members.forEach(member -> failed.remove(member.id()));
+Map<NodeId, ConnectionSnapshot> mains = update(input, members, InterfaceSlot.MAIN);
+List<Member> peers = members.stream().filter(member -> mains.containsKey(member.id())).toList();
         Set<NodeId> migrating =
                 ids(peers.stream().filter(peer -> migrates(input, peer, Objects.requireNonNull(mains.get(peer.id())))));
         List<Member> onSpare = peers.stream()
@@ -104,14 +110,13 @@ final class PathSelector {
                     new PeerPath(
                             endpoint(input, peer, InterfaceSlot.MAIN, main),
                             spare == null ? null : endpoint(input, peer, InterfaceSlot.SPARE, spare),
-                            migrating.contains(peer.id()),
-                            renewalKeepalive(input, peer)));
+                            spare != null && migrating.contains(peer.id()), renewalKeepalive(input, peer)));
         }
         return paths;
     }
 
     private Map<NodeId, ConnectionSnapshot> update(PathInput input, List<Member> peers, InterfaceSlot slot)
-            throws IOException {
+             {
         List<Update> updates = new ArrayList<>();
         for (Member peer : peers) {
             var config = new PeerConnection.Config(
@@ -122,8 +127,12 @@ final class PathSelector {
                             .orElse(null));
             updates.add(new Update(peer.id(), config, input.entry(peer, slot), input.isLive(peer, slot)));
         }
-        return connections.update(slot, updates);
-    }
+        Map<NodeId, ConnectionSnapshot> snapshots = connections.update(slot, updates);
+peers.stream().map(Member::id).filter(peer -> !snapshots.containsKey(peer)).forEach(failed::add);
+return snapshots; }
+
+/** Returns why a peer has no connection, or an empty string if all have one. */
+String error() { return failed.isEmpty() ? "" : connections.lastError(); }
 
     /** Renews a session that this node has lost: WireGuard starts a handshake when a keepalive is switched on. */
     private int renewalKeepalive(PathInput input, Member peer) {
@@ -177,7 +186,7 @@ final class PathSelector {
     void retain(Predicate<NodeId> keep) {
         selected.keySet().removeIf(keep.negate());
 
-        active.retain(keep);
+        failed.removeIf(keep.negate()); active.retain(keep);
         for (InterfaceSlot slot : InterfaceSlot.values()) {
             connections.retain(slot, keep);
         }

@@ -1,5 +1,8 @@
 package io.wgfabric.agent.internal.paths;
 
+import java.math.BigInteger;
+import io.wgfabric.api.net.Prefix;
+import java.util.concurrent.ThreadLocalRandom;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.wgfabric.agent.internal.host.PortSharing;
@@ -50,8 +53,8 @@ import org.jspecify.annotations.Nullable;
 public final class PeerConnectionManager implements AutoCloseable {
     private static final Logger LOGGER = System.getLogger(PeerConnectionManager.class.getName());
 
-    /** The proxies share one port, and have consecutive addresses from this one on. */
-    private static final Address FIRST_PROXY_ADDRESS = Address.parse("127.81.0.1");
+/** The proxies share one port, and have random addresses in this range. It is too large for a local user to occupy. */
+private static final Prefix PROXY_ADDRESSES = Prefix.parse("127.64.0.0/10");
 
     private static final Address LOOPBACK = Address.parse("127.0.0.1");
 
@@ -103,8 +106,8 @@ public final class PeerConnectionManager implements AutoCloseable {
     private final List<Peer> uncommitted = new ArrayList<>();
 
     private volatile List<RelayStatus> relayStatus = List.of();
-    private Address nextProxyAddress = FIRST_PROXY_ADDRESS;
-    private int proxyPort;
+    private volatile String lastError = "";
+private int proxyPort;
     private int activeCount;
     private boolean isBehindNat;
 
@@ -191,7 +194,10 @@ public final class PeerConnectionManager implements AutoCloseable {
                         slot -> slot.port().wildcard().port()));
     }
 
-    public List<RelayStatus> relayStatus() {
+    /** Returns why the last connection that could not be created failed. */
+String lastError() { return lastError; }
+
+public List<RelayStatus> relayStatus() {
         return relayStatus;
     }
 
@@ -222,13 +228,14 @@ public final class PeerConnectionManager implements AutoCloseable {
     }
 
     /**
-     * Creates or updates connections, and returns their latest snapshots.
+     * Creates or updates connections, and returns their latest snapshots. A peer is omitted if its connection cannot be
+     * created; see {@link #lastError}.
      *
      * <p>This waits for the event loop only if a connection is new or its configuration has changed, because it must have
      * its proxy and keys before WireGuard sends to it. Otherwise, the snapshots may not reflect the observations yet, and
      * the listener reports their effect.
      */
-    Map<NodeId, ConnectionSnapshot> update(InterfaceSlot id, List<Update> updates) throws IOException {
+    Map<NodeId, ConnectionSnapshot> update(InterfaceSlot id, List<Update> updates) {
         Slot slot = slot(id);
         if (!updates.stream().allMatch(slot::isConfigured)) {
             var unused = loop.call(() -> {
@@ -242,18 +249,19 @@ public final class PeerConnectionManager implements AutoCloseable {
                     update -> Objects.requireNonNull(slot.peers().get(RelayFrame.bits(update.peer())))
                             .observe(update.entry(), update.isLive())));
         }
-        return updates.stream()
-                .collect(Collectors.toMap(
+        return updates.stream().filter(update -> slot.handles().containsKey(update.peer())).collect(Collectors.toMap(
                         Update::peer,
                         update -> Objects.requireNonNull(slot.handles().get(update.peer())).snapshot));
     }
 
     /** A connection with new keys ignores checks until {@link #commit}, because WireGuard would drop their initiations. */
-    private void applyUpdate(Slot slot, Update update) throws IOException {
+    private void applyUpdate(Slot slot, Update update) {
         long bits = RelayFrame.bits(update.peer());
         Peer peer = slot.peers().get(bits);
         if (peer == null) {
-            peer = new Peer(slot, update.peer(), bits, update.config());
+            try { peer = new Peer(slot, update.peer(), bits, update.config()); } catch (IOException e) {
+lastError = "cannot open a local UDP socket for the connection to node " + update.peer() + ": " + e.getMessage();
+return; }
             slot.peers().put(bits, peer);
             slot.handles().put(update.peer(), peer);
         }
@@ -309,9 +317,9 @@ public final class PeerConnectionManager implements AutoCloseable {
             // A userspace peer also runs on macOS, which has only one loopback address.
             return UdpSocket.bind(loop, new InetSocketAddress(LOOPBACK.toInetAddress(), 0), receiver);
         }
-        Address address = nextProxyAddress;
-        nextProxyAddress = address.next().isLoopback() ? address.next() : FIRST_PROXY_ADDRESS;
-        UdpSocket proxy = SharedPort.bind(loop, address.toInetAddress(), proxyPort, reservedPorts, receiver);
+        int offset = ThreadLocalRandom.current().nextInt(PROXY_ADDRESSES.size().intValueExact());
+Address address = PROXY_ADDRESSES.at(BigInteger.valueOf(offset));
+UdpSocket proxy = SharedPort.bind(loop, address.toInetAddress(), proxyPort, reservedPorts, receiver);
         proxyPort = proxy.port();
         return proxy;
     }

@@ -12,4 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param migrates whether the pair takes part in a key rotation's moves between the interfaces; an idle pair does not
  * @param keepaliveSeconds 0 to disable keepalives
  */
-public record PeerPath(@Nullable Endpoint main, @Nullable Endpoint spare, boolean migrates, int keepaliveSeconds) {}
+public record PeerPath(@Nullable Endpoint main, @Nullable Endpoint spare, boolean migrates, int keepaliveSeconds) {
+/** The path to a peer that this node cannot contact. The peer can still start a handshake. */
+static final PeerPath NONE = new PeerPath(null, null, false, 0);
+}

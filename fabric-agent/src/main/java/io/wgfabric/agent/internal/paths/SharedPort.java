@@ -24,7 +24,8 @@ final class SharedPort {
     private static final int FIRST_PORT = 61_000;
 
     private static final int PORT_COUNT = 4_000;
-    private static final int BIND_ATTEMPTS = 20;
+    private static final int FIRST_UNPRIVILEGED_PORT = 1_024;
+private static final int BIND_ATTEMPTS = 40;
 
     private final UdpEventLoop loop;
     private final UdpSocket.Receiver receiver;
@@ -38,7 +39,7 @@ final class SharedPort {
     }
 
     /**
-     * Binds a free port of the agent's range.
+     * Binds a free port of the agent's range, or else any unprivileged port, because a local user can occupy that range.
      *
      * @param address null for the wildcard address
      * @param preferredPort the port to try first, or 0
@@ -52,9 +53,10 @@ final class SharedPort {
             throws IOException {
         IOException failure = new IOException("no UDP port is free");
         for (int attempt = 0; attempt < BIND_ATTEMPTS; attempt++) {
-            int port = attempt == 0 && preferredPort != 0
+            int lowest = attempt < BIND_ATTEMPTS / 2 ? FIRST_PORT : FIRST_UNPRIVILEGED_PORT;
+int port = attempt == 0 && preferredPort != 0
                     ? preferredPort
-                    : FIRST_PORT + ThreadLocalRandom.current().nextInt(PORT_COUNT);
+                    : ThreadLocalRandom.current().nextInt(lowest, FIRST_PORT + PORT_COUNT);
             try {
                 if (!reservedPorts.contains(port)) {
                     return UdpSocket.bind(loop, new InetSocketAddress(address, port), receiver);

@@ -1,5 +1,8 @@
 package io.wgfabric.agent.internal.reconcile;
 
+import io.wgfabric.agent.internal.wireguard.PortInUseException;
+import io.wgfabric.agent.internal.wireguard.WireGuardChange;
+import java.util.stream.Stream;
 import io.wgfabric.agent.internal.desired.DesiredTunnelStateFactory;
 import io.wgfabric.agent.internal.desired.RouteConfigFactory;
 import io.wgfabric.agent.internal.dns.DnsConfigurator;
@@ -59,8 +62,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reconciles the WireGuard interfaces and the host with the netmap. Every pass has four steps: {@link #observe},
- * {@link #plan}, {@link #apply} and {@link #report}. {@link ChangedPeerTracker} decides whether a pass is full or
+ * Reconciles the WireGuard interfaces and the host with the netmap. A pass runs {@link #observe}, {@link #enforce},
+ * {@link #selectPaths}, {@link #plan}, {@link #apply} and {@link #report}, so it takes access away before any step that a
+ * local user or a peer could make fail. {@link ChangedPeerTracker} decides whether a pass is full or
  * incremental, and {@link ReconcileScheduler} decides when it runs.
  *
  * <p>Confined to the reconcile thread unless a method states otherwise.
@@ -72,9 +76,10 @@ public final class ReconcileLoop {
     private record Pass(
             Netmap netmap, Member self, @Nullable PeerSubset subset, ObservedWireGuardState actual, Instant now) {
         boolean isFull() {
-            return subset == null;
-        }
-    }
+            return subset == null; }
+
+/** Returns false if only keys or paths have changed. */
+boolean affectsHost() { return subset == null || subset.affectsHost(); } }
 
     private final LocalNodeStore store;
     private final IdentityStore.Identity identity;
@@ -93,6 +98,8 @@ public final class ReconcileLoop {
     private final ChangedPeerTracker scope;
     private final PresharedKeyCache pskCache;
     private final PathCoordinator paths;
+private final AccessEnforcer enforcer;
+private final ListenPortSelector ports;
 
     private final ImportedServerDetector importedServer;
     private final RoamingDetector roaming = new RoamingDetector();
@@ -105,8 +112,6 @@ public final class ReconcileLoop {
 
     /** Whether the last full pass, which alone updates the tunnel reports, found all paths idle. */
     private boolean reportedIdle;
-    /** Whether a netmap has listed the ports with which the agent started. */
-    private boolean portsPublished;
 
     /** The cached state of the WireGuard interfaces, excluding peers; null if it must be read again. */
     private @Nullable ObservedWireGuardState cachedLinks;
@@ -146,7 +151,7 @@ public final class ReconcileLoop {
         scope = new ChangedPeerTracker(() -> tunnel.counters()
                 .map(packets -> new ChangedPeerTracker.ActivityCounters(packets, DnsConfigurator.resolverVersion())));
         importedServer = new ImportedServerDetector(identity.interfaceName());
-        this.paths = paths;
+        this.paths = paths; enforcer = new AccessEnforcer(tunnel, host, gateway, paths, reporter::setFilterStatus); ports = new ListenPortSelector(identity);
 
         pskCache = new PresharedKeyCache(store, client, identity.node(), reportExecutor, this::requestFullPass);
     }
@@ -204,115 +209,135 @@ public final class ReconcileLoop {
                 isGateway ? ReconcileScheduler.min(delay, receiver.timing().failoverHeartbeatInterval()) : delay);
     }
 
-    /** Runs one reconcile pass and returns the delay before the next one. A failure is logged and retried. */
-    public Duration reconcile() {
-        Netmap netmap = receiver.netmap();
-        try {
-            if (receiver.isQuarantined()) {
-                passFailure = "the node is quarantined or pending approval";
-                deleteInterfaces();
-                scope.requestFullPass();
-                return ReconcileScheduler.RESYNC_INTERVAL;
-            }
-            Member self = netmap == null ? null : netmap.member(identity.node()).orElse(null);
-            if (netmap == null || self == null) {
-                passFailure = "the node has not received its configuration";
-                return ReconcileScheduler.RESYNC_INTERVAL;
-            }
-            self = withLocalPorts(self);
-            gateway.syncKeys(netmap, self);
-            netmap = importedServer.restrict(netmap);
-            PeerSubset subset = scope.next(
-                    netmap, self, paths.takeUnsettled(netmap), paths.isIdle() && reportedIdle, clock.nanoTime());
-            if (subset != null && subset.idle()) {
-                paths.reportRelayChange(clock.instant());
-                // Another program may have rewritten the hosts file.
-                host.updateNames(netmap);
-                scope.markConverged(netmap);
-                return scope.untilResync(clock.nanoTime());
-            }
-            Pass pass = observe(netmap, self, subset);
-            DesiredWireGuardState desired = desiredState(pass);
-            ReconcilePlan plan = plan(pass, desired);
-            if (!apply(pass, desired, plan)) {
-                passFailure = "the access policy cannot be enforced";
-                reporter.report(ReconcileStatus.withoutTunnels(netmap.stateVersion(), pass.now()), false);
-                return ReconcileScheduler.RESYNC_INTERVAL;
-            }
-            passFailure = null;
-            boolean progressed = report(pass, plan);
-            return scheduleNext(pass, desired, plan, progressed);
-        } catch (NetworkConfigException | IOException e) {
-            LOGGER.log(Level.ERROR, e.getMessage());
-            passFailure = String.valueOf(e.getMessage());
-            if (e instanceof NetworkConfigException) {
-                reporter.health().onBackendFailure(passFailure);
-            }
-            return ReconcileScheduler.RETRY_DELAY;
-        } catch (RuntimeException e) {
-            // This is the only thread that reconciles the tunnels, so it must survive a failed pass.
-            LOGGER.log(Level.ERROR, "Failed to reconcile the interfaces; retrying", e);
-            passFailure = "the agent failed to reconcile the interfaces; see its log";
-            return ReconcileScheduler.RETRY_DELAY;
-        }
-    }
+/** Runs one reconcile pass and returns the delay before the next one. A failure is reported and retried. */
+public Duration reconcile() {
+Netmap netmap = receiver.netmap();
+Member self = netmap == null ? null : netmap.member(identity.node()).orElse(null);
+try {
+if (receiver.isQuarantined()) {
+passFailure = "the node is quarantined or pending approval";
+enforcer.deleteInterfaces();
+scope.requestFullPass();
+return ReconcileScheduler.RESYNC_INTERVAL;
+}
+if (netmap == null || self == null) {
+passFailure = "the node has not received its configuration";
+return ReconcileScheduler.RESYNC_INTERVAL;
+}
+gateway.syncKeys(netmap, self);
+netmap = importedServer.restrict(netmap);
+Duration delay = runPass(netmap, ports.withLocalPorts(self));
+reporter.setReconcileError(partialFailure());
+return delay;
+} catch (IOException | RuntimeException e) {
+// This is the only thread that reconciles the tunnels, so it must survive a failed pass.
+reportFailure(e);
+scope.requestFullPass();
+if (netmap != null && self != null) {
+enforcer.enforceAfterFailure(netmap, self);
+if (e instanceof PortInUseException inUse) { ports.onPortInUse(inUse.port(), self.endpoints()); }
+}
+return ReconcileScheduler.RETRY_DELAY;
+}
+}
 
-    /** A userspace peer whose ports were taken starts on others, and must not need a manager to use them. */
-    private Member withLocalPorts(Member self) {
-        portsPublished |= self.endpoints().mainPort() == identity.mainPort()
-                && self.endpoints().sparePort() == identity.sparePort();
-        return identity.runsInUserspace() && !portsPublished
-                ? self.withEndpoints(
-                        new NodeEndpoints(self.endpoints().addresses(), identity.mainPort(), identity.sparePort()))
-                : self;
-    }
+private void reportFailure(Exception failure) {
+String message = String.valueOf(failure.getMessage());
+if (failure instanceof NetworkConfigException || failure instanceof IOException) {
+LOGGER.log(Level.ERROR, message);
+} else {
+LOGGER.log(Level.ERROR, "Failed to reconcile the interfaces; retrying", failure);
+message = "the agent failed to reconcile the interfaces; see its log";
+}
+if (failure instanceof NetworkConfigException) { reporter.health().onBackendFailure(message); }
+passFailure = message;
+reporter.setReconcileError(message);
+}
 
-    /**
-     * Reads the current state of the WireGuard interfaces. Also selects the path to each peer in the subset, or to all
-     * peers if the subset is null.
-     */
-    private Pass observe(Netmap netmap, Member self, @Nullable PeerSubset subset) throws IOException {
-        Pass pass = subset == null ? observeAll(netmap, self) : observeSubset(netmap, self, subset);
-        if (pass.isFull()) {
-            InterfaceSnapshot observed = new InterfaceSnapshot(netmap, pass.actual(), pass.now());
-            snapshot = observed;
-            host.observe();
-            handleRoaming(observed);
-        }
-        return pass;
-    }
+/** Returns the error of a step that failed without ending the pass, or null. */
+private @Nullable String partialFailure() {
+return Stream.of(paths.connectionError(), gateway.error(), lastRoutingError).filter(error -> !error.isEmpty()).findFirst().orElse(null);
+}
 
-    private Pass observeAll(Netmap netmap, Member self) throws IOException {
-        ObservedWireGuardState actual = tunnel.read();
-        rotator.advance(self, actual);
-        pskCache.sync(netmap, self);
-        Pass pass = new Pass(netmap, self, null, actual, clock.instant());
-        paths.selectAll(pathInput(pass));
-        reporter.health().setPortSharingError(paths.portSharingError());
-        return pass;
-    }
+private Duration runPass(Netmap netmap, Member self) throws IOException {
+boolean idle = paths.isIdle() && reportedIdle && partialFailure() == null;
+PeerSubset subset = scope.next(netmap, self, paths.takeUnsettled(netmap), idle, clock.nanoTime());
+if (subset != null && subset.idle()) {
+paths.reportRelayChange(clock.instant());
+// Another program may have rewritten the hosts file.
+host.updateNames(netmap);
+scope.markConverged(netmap);
+return scope.untilResync(clock.nanoTime());
+}
+Pass pass = enforce(observe(netmap, self, subset));
+if (pass == null) {
+passFailure = "the access policy cannot be enforced";
+reporter.report(netmap, ReconcileStatus.withoutTunnels(netmap.stateVersion(), clock.instant()));
+return ReconcileScheduler.RESYNC_INTERVAL;
+}
+pass = selectPaths(pass);
+DesiredWireGuardState desired = desiredState(pass);
+ReconcilePlan plan = plan(pass, desired);
+apply(pass, desired, plan);
+enforcer.markEnforced(netmap);
+passFailure = null;
+boolean progressed = report(pass, plan);
+return scheduleNext(pass, desired, plan, progressed);
+}
 
-    /** Reads the WireGuard state of the given peers. Reads all peers if a change also affects others. */
-    private Pass observeSubset(Netmap netmap, Member self, PeerSubset subset) throws IOException {
-        List<Member> peers = subset.evaluated().members();
-        // New peers have no entries to read, and userspace WireGuard can only dump all peers at once.
-        boolean allNew = subset.removed().isEmpty()
-                && peers.stream().noneMatch(peer -> paths.selected().containsKey(peer.id()));
-        ObservedWireGuardState actual =
-                allNew && cachedLinks != null ? cachedLinks : tunnel.read(subset.keys(subset.evaluated()));
 
-        if (!actual.main().exists() || actual.spare().exists()) {
-            return observeAll(netmap, self);
-        }
-        pskCache.sync(netmap, self);
-        Set<NodeId> departed = subset.removed().stream()
-                .map(Member::id)
-                .filter(id -> netmap.member(id).isEmpty())
-                .collect(Collectors.toSet());
+/** Reads the WireGuard state of the peers in the subset. Reads all peers if it is null, or during a key rotation. */
+private Pass observe(Netmap netmap, Member self, @Nullable PeerSubset subset) {
+if (subset != null) {
+// New peers have no entries to read, and userspace WireGuard can only dump all peers at once.
+boolean allNew = subset.removed().isEmpty() && subset.evaluated().members().stream().noneMatch(peer -> paths.selected().containsKey(peer.id()));
+ObservedWireGuardState actual = allNew && cachedLinks != null ? cachedLinks : tunnel.read(subset.keys(subset.evaluated()));
+if (actual.main().exists() && !actual.spare().exists()) {
+return new Pass(netmap, self, subset, actual, clock.instant());
+}
+}
+return new Pass(netmap, self, null, tunnel.read(), clock.instant());
+}
 
-        Pass pass = new Pass(netmap, self, subset, actual, clock.instant());
-        return paths.select(pathInput(pass), peers, departed) ? observeAll(netmap, self) : pass;
-    }
+/**
+ * Removes former peers and updates the packet filter. No packet from a new peer thus arrives before its rules are in
+ * place.
+ *
+ * @return the pass without the removed entries, or null if the interfaces were deleted
+ */
+private @Nullable Pass enforce(Pass pass) throws IOException {
+if (!pass.affectsHost()) { return pass; }
+PeerSubset subset = pass.subset();
+if (subset == null) { host.observe(); }
+List<WireGuardChange> removals = RevocationPlanner.removeFormerPeers(subset == null ? pass.netmap() : subset.evaluated(), pass.self(), pass.actual());
+if (enforcer.enforce(pass.netmap(), pass.self(), removals)) {
+return removals.isEmpty() ? pass : observe(pass.netmap(), pass.self(), subset);
+}
+if (subset == null) { applyLeakGuardAndRoutes(routeConfig(pass, desiredState(pass))); }
+return null;
+}
+
+/** Selects the keys and the path for each peer of a pass. Returns a full pass if a change also affects other peers. */
+private Pass selectPaths(Pass pass) throws IOException {
+Netmap netmap = pass.netmap();
+PeerSubset subset = pass.subset();
+if (subset != null) {
+pskCache.sync(netmap, pass.self());
+Set<NodeId> departed = subset.removed().stream().map(Member::id).filter(id -> netmap.member(id).isEmpty()).collect(Collectors.toSet());
+boolean affectsOthers = paths.select(pathInput(pass), subset.evaluated().members(), departed);
+return affectsOthers ? selectPaths(observe(netmap, pass.self(), null)) : pass;
+}
+rotator.advance(pass.self(), pass.actual());
+pskCache.sync(netmap, pass.self());
+paths.selectAll(pathInput(pass));
+reporter.health().setPortSharingError(paths.portSharingError());
+InterfaceSnapshot observed = new InterfaceSnapshot(netmap, pass.actual(), pass.now());
+snapshot = observed;
+handleRoaming(observed);
+return pass;
+}
+
+
 
     private PathInput pathInput(Pass pass) {
         WireGuardKeys keys = rotator.keys();
@@ -372,54 +397,28 @@ public final class ReconcileLoop {
 
     /**
      * Applies the planned network changes to this host. <strong>Security depends on this order.</strong> An incremental
-     * pass runs only steps 2 and 4, and then updates DNS. If only keys or paths have changed, it runs only step 4.
+     * pass runs only step 2, and then updates DNS.
      *
      * <ol>
-     *   <li>Remove the devices that are no longer allowed, while the packet filter still has rules for them.
-     *   <li>Update the packet filter, so that no packet from a new peer arrives before its rules are in place. If
-     *       the access policy cannot be enforced, delete the interfaces and stop.
      *   <li>For a new interface, install the leak guard and the routing rules. It receives packets immediately, and the
      *       replies would otherwise leave unencrypted.
      *   <li>Change the interfaces and their peers.
-     *   <li>Update the leak guard and the routing rules even if step 4 failed, or overlay packets would leave
+     *   <li>Update the leak guard and the routing rules even if step 2 failed, or overlay packets would leave
      *       unencrypted.
      *   <li>Add devices, and configure forwarding, DNS and firewall exceptions.
      * </ol>
-     *
-     * @return false if the interfaces were deleted
      */
-    private boolean apply(Pass pass, DesiredWireGuardState desired, ReconcilePlan plan) throws IOException {
+    private void apply(Pass pass, DesiredWireGuardState desired, ReconcilePlan plan) throws IOException {
         Netmap netmap = pass.netmap();
         Member self = pass.self();
         ObservedWireGuardState actual = pass.actual();
-        if (pass.isFull()) {
-            if (!plan.changes().isEmpty()) {
-                scheduler.markUrgent();
-            }
-            gateway.removeStalePeers(netmap, self);
-        }
-        PeerSubset subset = pass.subset();
-        if (subset != null && !subset.affectsHost()) {
-            tunnel.apply(plan.changes());
-            paths.commit();
-            return true;
-        }
-        PacketFilterStatus filter = host.applyPacketFilter(netmap, self);
-        reporter.setFilterStatus(filter);
-        if (filter.blocksTunnel()) {
-            deleteInterfaces();
-            if (pass.isFull()) {
-                applyLeakGuardAndRoutes(routeConfig(pass, desired));
-            }
-            return false;
-        }
         if (!pass.isFull()) {
-            tunnel.apply(plan.changes());
-            paths.commit();
-            host.updateNames(netmap);
-            return true;
-        }
-        RouteConfig routeConfig = routeConfig(pass, desired);
+tunnel.apply(plan.changes()); paths.commit();
+if (pass.affectsHost()) { host.updateNames(netmap); }
+return;
+}
+if (!plan.changes().isEmpty()) { scheduler.markUrgent(); }
+RouteConfig routeConfig = routeConfig(pass, desired);
         if (actual.main().publicKey() == null) {
             applyLeakGuardAndRoutes(routeConfig);
         }
@@ -440,14 +439,8 @@ public final class ReconcileLoop {
 
         gateway.reconcile(netmap, self, desired.mtu(), networks);
         host.reconcile(netmap, self, networks.hasHostInterface());
-        return true;
     }
 
-    private void deleteInterfaces() throws IOException {
-        paths.suspend();
-        tunnel.tearDown();
-        gateway.tearDown();
-    }
 
     private RouteConfig routeConfig(Pass pass, DesiredWireGuardState desired) {
         return routing.create(
@@ -490,7 +483,7 @@ public final class ReconcileLoop {
         }
         Instant observedAt = full ? pass.now() : before.observedAt();
         ReconcileStatus after = before.after(netmap.stateVersion(), plan, stats, observedAt);
-        reporter.report(after, netmap.members().stream().anyMatch(Member::isMoving));
+        reporter.report(netmap, after);
         // A pair may have woken up after its other end reported that it had nothing to move.
         boolean awaitsMove = plan.pendingPeers().stream().map(NodeId::new).anyMatch(paths::isResponsive);
         if (full && plan.changes().isEmpty() && !awaitsMove) {
@@ -529,9 +522,9 @@ public final class ReconcileLoop {
         try {
             paths.suspend();
             tunnel.tearDown();
-            Set<Integer> ports = gateway.tearDown();
+            Set<Integer> listenPorts = gateway.tearDown();
             host.clear();
-            applyLeakGuardAndRoutes(RouteConfig.empty(ports));
+            applyLeakGuardAndRoutes(RouteConfig.empty(listenPorts));
             if (identity.role() == NodeRole.PEER) {
                 store.erase();
             }

@@ -36,7 +36,6 @@ final class InterfaceDiff {
     private final boolean stillInUse;
     private final Map<PublicKey, PeerConfig> desiredPeers = new TreeMap<>();
     private final Set<PublicKey> onDemandPeers = new HashSet<>();
-    private final Set<PublicKey> unknownPeers = new HashSet<>();
 
     InterfaceDiff(
             int slot,
@@ -220,26 +219,13 @@ final class InterfaceDiff {
                 slot, key.privateKey(), key.listenPort(), List.copyOf(desiredPeers.values()));
     }
 
-    /** Removes WireGuard peers that match no current node. Peers are matched by their allowed IPs. */
-    void removeUnknownPeers(List<WireGuardChange> changes) {
-        Set<Prefix> memberPrefixes = new HashSet<>();
-        desired.peers().forEach(peer -> memberPrefixes.addAll(peer.allowedIps()));
-        actual.peers().forEach((peerKey, peer) -> {
-            if (!desiredPeers.containsKey(peerKey)
-                    && !peer.allowedIps().isEmpty()
-                    && Collections.disjoint(peer.allowedIps(), memberPrefixes)) {
-                unknownPeers.add(peerKey);
-                changes.add(new WireGuardChange.RemovePeer(slot, peerKey));
-            }
-        });
-    }
 
     void removeStalePeers(List<WireGuardChange> changes) {
         if (rekeys) {
             return;
         }
         for (PublicKey peerKey : actual.peers().keySet()) {
-            if (!desiredPeers.containsKey(peerKey) && !unknownPeers.contains(peerKey)) {
+            if (!desiredPeers.containsKey(peerKey) ) {
                 changes.add(new WireGuardChange.RemovePeer(slot, peerKey));
             }
         }

@@ -20,9 +20,9 @@ import java.util.TreeSet;
  * Computes the changes that bring the WireGuard interfaces from their actual to their desired state. It is a pure
  * function and never touches what already matches.
  *
- * <p>The order makes each step safe on its own. Removed nodes go first, so that a later failure cannot preserve their
- * access. Then follow interfaces, initial keys, new peers, routes, key rotations on drained interfaces, and finally
- * removals. After a partially applied plan, the next plan reaches the same end state.
+ * <p>The order makes each step safe on its own: interfaces, initial keys, new peers, routes, key rotations on drained
+ * interfaces, and finally removals. After a partially applied plan, the next plan reaches the same end state. Removals
+ * that revoke access cannot wait that long, so the caller makes them beforehand.
  *
  * <p>A key is not replaced, and the spare interface is not deleted, while a migrating peer has its only live session
  * there; {@link ReconcilePlan#isConverged} is false until it has migrated. A peer that stays on the interface does not
@@ -46,7 +46,7 @@ public final class Reconciler {
             diffs.add(new InterfaceDiff(SPARE, desired, spare, actual.spare(), assignment, now));
         }
         List<WireGuardChange> changes = new ArrayList<>();
-        diffs.forEach(diff -> diff.removeUnknownPeers(changes));
+        
         diffs.forEach(diff -> diff.setUpLink(changes));
         diffs.forEach(diff -> diff.setInitialKey(changes));
         diffs.forEach(diff -> diff.addPeers(changes));

@@ -117,6 +117,7 @@ public record NodeInfo(
      * @param maxFeatureLevel the highest feature level that the agent supports
      * @param backend the WireGuard implementation, or {@code none} without a tunnel
      * @param filterError why the node has no packet filter; absent if it has one
+     * @param reconcileError why the agent could not completely apply or store its netmap; absent if it could
      * @param peers the number of peers with a handshake in the last three minutes
      * @param remoteAddress the heartbeat's source address, as seen by a manager
      * @param traffic the totals over all tunnels; absent if the node has no tunnels
@@ -128,7 +129,7 @@ public record NodeInfo(
             String version,
             int maxFeatureLevel,
             String backend,
-            @Nullable String filterError,
+            @Nullable String filterError, @Nullable String reconcileError,
             int peers,
             @Nullable String remoteAddress,
             @Nullable TrafficStats traffic) {}

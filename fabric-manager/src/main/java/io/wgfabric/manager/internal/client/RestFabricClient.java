@@ -1,5 +1,7 @@
 package io.wgfabric.manager.internal.client;
 
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.manager.internal.rest.messages.ApiResponses.RolloutResponse;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.TokenInfo;
 import io.wgfabric.api.common.NodeName;
@@ -282,7 +284,12 @@ public final class RestFabricClient implements FabricClient {
         return call("DELETE", "/v1/tokens/" + encode(id) + "?cascade=" + cascade, null, TokenInfo.class);
     }
 
-    /** Returns the topology, hubs, key rotation interval and PSK setting. */
+    /** Returns the online nodes that have not applied a revision yet. Null stands for the latest revision. */
+public ManagerResponse<RolloutResponse> getRollout(@Nullable Revision revision) {
+return get("/v1/rollout" + (revision == null ? "" : "?revision=" + revision), RolloutResponse.class);
+}
+
+/** Returns the topology, hubs, key rotation interval and PSK setting. */
     public ManagerResponse<MeshResponse> getMesh() {
         return get("/v1/mesh", MeshResponse.class);
     }

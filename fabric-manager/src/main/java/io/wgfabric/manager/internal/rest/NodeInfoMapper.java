@@ -184,7 +184,7 @@ final class NodeInfoMapper {
                 heartbeat.version(),
                 heartbeat.maxFeatureLevel(),
                 heartbeat.backend(),
-                heartbeat.filterError(),
+                heartbeat.filterError(), heartbeat.reconcileError(),
                 heartbeat.peers(),
                 from,
                 heartbeat.traffic());

@@ -112,7 +112,8 @@ final class RestRouteTable {
     private final MeshSettingsResource mesh;
     private final NodeConnectivityResource pairs;
     private final AccessPolicyResource policies;
-    private final DnsResource dns;
+    private final RolloutResource rollout;
+private final DnsResource dns;
     private final AgentlessDeviceResource devices;
     private final CertificateResource certificates;
     private final IdentityProviderResource provider;
@@ -142,7 +143,7 @@ final class RestRouteTable {
         mesh = new MeshSettingsResource(context, support);
         pairs = new NodeConnectivityResource(context, support, broadcaster);
         policies = new AccessPolicyResource(context, support);
-        dns = new DnsResource(support);
+        rollout = new RolloutResource(context, support); dns = new DnsResource(support);
         devices = new AgentlessDeviceResource(context, support);
         certificates = new CertificateResource(context);
         provider = new IdentityProviderResource(
@@ -635,7 +636,10 @@ final class RestRouteTable {
                                 "Compute a hash of the replicated state at the current"
                                         + " revision, for comparing managers. Admins only.")
                         .returns(StatusResponse.class),
-                // Managers already hold the full state and the sealing key.
+                route(GET, "/v1/rollout", rollout::show, VIEWER, MANAGER).named(ApiTag.CLUSTER, "getRollout")
+.describedAs("Lists the online nodes that have not applied a change yet.")
+.query("revision", long.class, "State revision of the change. Default: the latest.").returns(ApiResponses.RolloutResponse.class),
+// Managers already hold the full state and the sealing key.
                 route(GET, "/v1/backup", backups::backup, ADMIN, MANAGER)
                         .named(ApiTag.CLUSTER, "downloadBackup")
                         .describedAs("Returns an encrypted backup of the latest cluster state.")

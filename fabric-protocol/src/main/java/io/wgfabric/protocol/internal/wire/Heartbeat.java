@@ -41,6 +41,7 @@ import org.jspecify.annotations.Nullable;
  * @param exitSubnets the public subnets of an exit node's host, which are not reachable through it as part of the
  *     internet; null unless the node is an exit node
  * @param failure why the node cannot pass traffic; null if it can
+ * @param reconcileError why the agent could not completely apply or store its netmap; null if it could
  * @param declinedRoutes the ranges in which the node declines subnet routes; null if there are none
  */
 @SentByAgent
@@ -62,7 +63,7 @@ public record Heartbeat(
         @Nullable ForwardingReport forwarding,
         @Nullable List<Prefix> exitSubnets,
 
-        @Nullable String failure,
+        @Nullable String failure, @Nullable String reconcileError,
         @Nullable List<Prefix> declinedRoutes) {
     /**
      * The HTTP header that carries the unique ID of a running agent process. Each process chooses its own ID, which
@@ -90,7 +91,7 @@ public record Heartbeat(
 
     private static final int MAX_LENGTH = 64;
 
-    /** The maximum length of {@link #filterError} and {@link #failure}, in characters. */
+    /** The maximum length of {@link #filterError}, {@link #failure} and {@link #reconcileError}, in characters. */
     public static final int MAX_REASON_LENGTH = 256;
 
     private static final int SHA256_BYTES = 32;
@@ -137,11 +138,7 @@ public record Heartbeat(
         require(
                 exitSubnets == null || exitSubnets.size() <= MAX_EXIT_SUBNETS,
                 "heartbeat field 'exitSubnets' must list at most " + MAX_EXIT_SUBNETS + " subnets");
-        require(
-                failure == null
-                        || (failure.length() <= MAX_REASON_LENGTH
-                                && failure.chars().noneMatch(Character::isISOControl)),
-                "heartbeat field 'failure' must be at most " + MAX_REASON_LENGTH + " printable characters");
+        requirePrintable("failure", failure); requirePrintable("reconcileError", reconcileError);
         require(
                 declinedRoutes == null || declinedRoutes.size() <= ClusterLimits.MAX_ROUTES,
                 "heartbeat field 'declinedRoutes' must list at most " + ClusterLimits.MAX_ROUTES + " ranges");
@@ -156,7 +153,12 @@ public record Heartbeat(
         return list == null || list.isEmpty() ? null : List.copyOf(list);
     }
 
-    private static void require(boolean condition, String message) {
+    private static void requirePrintable(String field, @Nullable String reason) {
+require(reason == null || (reason.length() <= MAX_REASON_LENGTH && reason.chars().noneMatch(Character::isISOControl)),
+"heartbeat field '" + field + "' must be at most " + MAX_REASON_LENGTH + " printable characters");
+}
+
+private static void require(boolean condition, String message) {
         if (!condition) {
             throw new IllegalArgumentException(message);
         }
@@ -223,7 +225,7 @@ public record Heartbeat(
                 .filterError(filterError)
                 .forwarding(forwarding)
                 .exitSubnets(exitSubnets)
-                .failure(failure)
+                .failure(failure).reconcileError(reconcileError)
                 .declinedRoutes(declinedRoutes);
     }
 
@@ -249,6 +251,7 @@ public record Heartbeat(
         private @Nullable ForwardingReport forwarding;
         private @Nullable List<Prefix> exitSubnets;
         private @Nullable String failure;
+private @Nullable String reconcileError;
         private @Nullable List<Prefix> declinedRoutes;
 
         private Builder(long epoch, Revision applied, Revision converged, String version, String backend) {
@@ -329,7 +332,9 @@ public record Heartbeat(
             return this;
         }
 
-        public Builder declinedRoutes(@Nullable List<Prefix> value) {
+        public Builder reconcileError(@Nullable String value) { reconcileError = value; return this; }
+
+public Builder declinedRoutes(@Nullable List<Prefix> value) {
             declinedRoutes = value;
             return this;
         }
@@ -352,8 +357,7 @@ public record Heartbeat(
                     filterError,
                     forwarding,
                     exitSubnets,
-                    failure,
-                    declinedRoutes);
+                    failure, reconcileError, declinedRoutes);
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.wgfabric.manager.internal.rest.messages;
 
+import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.internal.net.TunnelStatus;
@@ -131,4 +132,23 @@ public final class ApiResponses {
      * @param releasedEarly the nodes whose quarantine had expired because of the incorrect time
      */
     public record SetTimeResponse(Instant before, Instant now, List<NodeName> releasedEarly) {}
+
+/**
+ * The progress of a change on its way to the nodes.
+ *
+ * @param revision the state revision that was checked
+ * @param pendingCount the number of nodes whose agent is running, but has not confirmed that revision
+ * @param pending the first 100 of those nodes
+ */
+public record RolloutResponse(Revision revision, int pendingCount, List<PendingNode> pending) {
+public static final int MAX_NODES = 100;
+}
+
+/**
+ * A node that has not confirmed a change.
+ *
+ * @param name the node's name
+ * @param error the failure that its agent reports; absent if it reports none
+ */
+public record PendingNode(NodeName name, @Nullable String error) {}
 }
