@@ -1,5 +1,6 @@
 package io.wgfabric.agent.internal.paths;
 
+import io.wgfabric.agent.internal.paths.ReplayGuard.Sequence;
 import io.netty.buffer.Unpooled;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
@@ -15,12 +16,14 @@ import org.jspecify.annotations.Nullable;
  * message whose USERNAME is {@code RECEIVER:SENDER}. It is signed with a key that only the two nodes can derive, so a
  * relay can neither forge nor answer it.
  *
+ * @param type {@link StunMessage#REQUEST}, {@link StunMessage#SUCCESS}, or {@link StunMessage#ERROR} for a stale check
+ * @param sequence the position of a request; see {@link ReplayGuard}
+ * @param acknowledged the last check that the sender of this message has accepted
  * @param purpose null in a response
  * @param initiation a WireGuard handshake initiation for the receiver, or null; see {@link HandshakeArbiter}
  * @param overloaded whether the sender is starved of CPU, and asks for fewer checks
  */
-record ConnectivityCheck(
-        Bytes transaction,
+record ConnectivityCheck(int type, Bytes transaction, Sequence sequence, Sequence acknowledged,
         @Nullable Purpose purpose,
         @Nullable Bytes initiation,
         boolean overloaded) {
@@ -30,7 +33,11 @@ record ConnectivityCheck(
     /** A comprehension-optional attribute without a value. */
     private static final int OVERLOADED_ATTRIBUTE = 0xc0f1;
 
-    private static final byte[] KEY_LABEL = "wgfabric connectivity check 1".getBytes(StandardCharsets.US_ASCII);
+    // The value of each is a nonce and a number, both big-endian and 64 bits long.
+private static final int SEQUENCE_ATTRIBUTE = 0xc0f2;
+private static final int ACKNOWLEDGED_ATTRIBUTE = 0xc0f3;
+
+private static final byte[] KEY_LABEL = "wgfabric connectivity check 1".getBytes(StandardCharsets.US_ASCII);
 
     /** What the receiver should do besides responding. The order is part of the protocol. */
     enum Purpose {
@@ -65,8 +72,8 @@ record ConnectivityCheck(
             return Optional.empty();
         }
         boolean overloaded = message.attribute(OVERLOADED_ATTRIBUTE).isPresent();
-        if (message.type() != StunMessage.REQUEST) {
-            return Optional.of(new ConnectivityCheck(message.transaction(), null, null, overloaded));
+        Sequence acknowledged = readSequence(message, ACKNOWLEDGED_ATTRIBUTE); if (message.type() != StunMessage.REQUEST) {
+            return Optional.of(new ConnectivityCheck(message.type(), message.transaction(), Sequence.NONE, acknowledged, null, null, overloaded));
         }
         Purpose purpose = message.attribute(PURPOSE_ATTRIBUTE)
                 .filter(value -> value.length() == 1)
@@ -78,19 +85,23 @@ record ConnectivityCheck(
                 .filter(data -> WireGuardMessageType.of(Unpooled.wrappedBuffer(data.toArray()))
                         == WireGuardMessageType.INITIATION)
                 .orElse(null);
-        return Optional.of(new ConnectivityCheck(message.transaction(), purpose, initiation, overloaded));
+        return Optional.of(new ConnectivityCheck(message.type(), message.transaction(), readSequence(message, SEQUENCE_ATTRIBUTE), acknowledged, purpose, initiation, overloaded));
     }
 
-    ConnectivityCheck response(boolean responderOverloaded) {
-        return new ConnectivityCheck(transaction, null, null, responderOverloaded);
-    }
+private static Sequence readSequence(StunMessage message, int attribute) {
+return message.attribute(attribute).flatMap(Sequence::decode).orElse(Sequence.NONE);
+}
+
+ConnectivityCheck response(boolean accepted, Sequence lastReceived, boolean responderOverloaded) {
+int result = accepted ? StunMessage.SUCCESS : StunMessage.ERROR;
+return new ConnectivityCheck(result, transaction, Sequence.NONE, lastReceived, null, null, responderOverloaded);
+}
 
     @SuppressWarnings("EnumOrdinal")
     byte[] encode(NodeId sender, NodeId receiver, Bytes key) {
         StunMessage.Builder message = StunMessage.builder(
-                        purpose == null ? StunMessage.SUCCESS : StunMessage.REQUEST, transaction)
-                .username(receiver + ":" + sender);
-        if (purpose != null) {
+                        type, transaction)
+                .username(receiver + ":" + sender).add(ACKNOWLEDGED_ATTRIBUTE, acknowledged.encode()); if (type == StunMessage.ERROR) { message.error(StunMessage.STALE_NONCE); } if (purpose != null) { message.add(SEQUENCE_ATTRIBUTE, sequence.encode());
             message.add(PURPOSE_ATTRIBUTE, new byte[] {(byte) purpose.ordinal()});
         }
         if (initiation != null) {

@@ -60,8 +60,14 @@ final class PeerConnection {
         void onTransition(PathState before, PathState after, PathEvent event);
     }
 
-    /**
-     * @param candidates the endpoints to check
+    /** Sends a response back on the path of its check. */
+interface Responder {
+/** @param isFresh false if the check may be a replay, so that its path says nothing about the peer */
+void send(byte[] response, boolean isFresh);
+}
+
+/**
+ * @param candidates the endpoints to check
      * @param fallback the endpoint at which the peer's WireGuard should be reachable without its agent, or null
      */
     record Config(
@@ -74,14 +80,15 @@ final class PeerConnection {
         }
     }
 
-    private record PendingCheck(
-            NetworkPath path, long sentAt, @Nullable Bytes initiation) {}
+/** @param repeatAs the purpose with which the check is repeated if it was stale; null once it has been repeated */
+private record PendingCheck(NetworkPath path, long sentAt, @Nullable Bytes initiation, @Nullable Purpose repeatAs) {}
 
     private final NodeId self;
     private final NodeId peer;
     private final Environment environment;
     private final Semaphore holdBudget;
     private final HandshakeArbiter handshakes;
+private final ReplayGuard replayGuard = new ReplayGuard();
     private final Map<Bytes, PendingCheck> pendingChecks = new LinkedHashMap<>();
     private final List<byte[]> held = new ArrayList<>();
 
@@ -207,8 +214,8 @@ final class PeerConnection {
         }
     }
 
-    /** Handles a STUN message that claims to be from the peer. It is ignored unless it is authentic. */
-    void onStunMessage(StunMessage message, NetworkPath path, Consumer<byte[]> responder) {
+    /** Handles a STUN message that claims to be from the peer. It changes nothing unless it is authentic and fresh. */
+    void onStunMessage(StunMessage message, NetworkPath path, Responder responder) {
         Bytes key = checkKey();
         ConnectivityCheck check =
                 key == null ? null : ConnectivityCheck.verify(message, key).orElse(null);
@@ -216,13 +223,17 @@ final class PeerConnection {
             return;
         }
         long now = environment.nowMillis();
-        peerOverloaded = check.overloaded();
+        
         Purpose purpose = check.purpose();
         if (purpose == null) {
-            onResponse(check.transaction(), path, now);
+            onResponse(check, path, now);
             return;
         }
-        responder.accept(check.response(environment.isOverloaded()).encode(self, peer, key));
+        boolean isFresh = replayGuard.accept(check.sequence(), now);
+responder.send(check.response(isFresh, replayGuard.lastReceived(), environment.isOverloaded()).encode(self, peer, key), isFresh);
+if (!isFresh) { return; }
+replayGuard.continueAfter(check.acknowledged());
+peerOverloaded = check.overloaded();
         sender = path;
         learned = path instanceof NetworkPath.Direct direct ? direct.endpoint() : learned;
 
@@ -234,17 +245,23 @@ final class PeerConnection {
         handle(new PathEvent.CheckReceived(path, purpose));
     }
 
-    /** A response counts only on the path of its request, because only that proves both directions. */
-    private void onResponse(Bytes transaction, NetworkPath path, long now) {
-        PendingCheck request = pendingChecks.get(transaction);
-        if (request != null && request.path().equals(path)) {
-            pendingChecks.remove(transaction);
-            if (request.initiation() != null) {
-                handshakes.acknowledge(request.initiation(), now);
-            }
-            handle(new PathEvent.CheckAnswered(path, now - request.sentAt()));
-        }
-    }
+/** A response counts only on the path of its request, because only that proves both directions. */
+private void onResponse(ConnectivityCheck response, NetworkPath path, long now) {
+PendingCheck request = pendingChecks.get(response.transaction());
+if (request == null) { return; }
+Purpose repeatAs = request.repeatAs();
+if (response.type() == StunMessage.ERROR && repeatAs != null) {
+// The request stays pending, because the peer may have accepted it and rejected only a copy.
+pendingChecks.put(response.transaction(), new PendingCheck(request.path(), request.sentAt(), request.initiation(), null));
+replayGuard.continueAfter(response.acknowledged());
+sendCheck(request.path(), repeatAs, /* mayRepeat= */ false);
+} else if (response.type() == StunMessage.SUCCESS && request.path().equals(path)) {
+pendingChecks.remove(response.transaction());
+peerOverloaded = response.overloaded();
+if (request.initiation() != null) { handshakes.acknowledge(request.initiation(), now); }
+handle(new PathEvent.CheckAnswered(path, now - request.sentAt()));
+}
+}
 
     /** Starts to connect if the connection is idle. */
     void wake() {
@@ -290,7 +307,7 @@ final class PeerConnection {
                 }
             }
         }
-        checks.forEach(this::sendCheck);
+        checks.forEach((path, purpose) -> sendCheck(path, purpose, /* mayRepeat= */ true));
     }
 
     /** Opens this node's NAT for the peer, and shows it this node's current address. It does not wake either end. */
@@ -316,18 +333,18 @@ final class PeerConnection {
                 .toList();
     }
 
-    private void sendCheck(NetworkPath path, Purpose purpose) {
+    private void sendCheck(NetworkPath path, Purpose purpose, boolean mayRepeat) {
         Bytes key = checkKey();
         if (key == null) {
             return;
         }
         long now = environment.nowMillis();
         var check = new ConnectivityCheck(
-                StunMessage.newTransaction(), purpose, handshakes.outgoing(now), environment.isOverloaded());
+                StunMessage.REQUEST, StunMessage.newTransaction(), replayGuard.nextToSend(), replayGuard.lastReceived(), purpose, handshakes.outgoing(now), environment.isOverloaded());
         if (pendingChecks.size() == MAX_PENDING_CHECKS) {
             pendingChecks.remove(pendingChecks.keySet().iterator().next());
         }
-        pendingChecks.put(check.transaction(), new PendingCheck(path, now, check.initiation()));
+        pendingChecks.put(check.transaction(), new PendingCheck(path, now, check.initiation(), mayRepeat ? purpose : null));
         environment.sendToPeer(path, Unpooled.wrappedBuffer(check.encode(self, peer, key)));
     }
 

@@ -445,9 +445,7 @@ UdpSocket proxy = SharedPort.bind(loop, address.toInetAddress(), proxyPort, rese
         void onDirectMessage(StunMessage message, UdpSocket socket, InetSocketAddress sender) {
             Endpoint endpoint = Endpoint.of(sender);
             if (isCommitted && !endpoint.address().isLoopback()) {
-                connection.onStunMessage(message, new NetworkPath.Direct(endpoint), response -> {
-                    replyEndpoint = endpoint;
-                    replySocket = socket;
+                connection.onStunMessage(message, new NetworkPath.Direct(endpoint), (response, isFresh) -> { if (isFresh) { replyEndpoint = endpoint; replySocket = socket; }
                     socket.send(sender, response);
                 });
             }
@@ -460,7 +458,7 @@ UdpSocket proxy = SharedPort.bind(loop, address.toInetAddress(), proxyPort, rese
                 NetworkPath path = new NetworkPath.Relayed(relay);
                 StunMessage.parse(payload)
                         .ifPresent(message -> connection.onStunMessage(
-                                message, path, response -> sendToPeer(path, Unpooled.wrappedBuffer(response))));
+                                message, path, (response, isFresh) -> sendToPeer(path, Unpooled.wrappedBuffer(response))));
             }
         }
 

@@ -1,5 +1,6 @@
 package io.wgfabric.agent.internal.paths;
 
+import java.util.function.Supplier;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
@@ -78,12 +79,16 @@ final class SimulatedTunnel {
     }
 
     final class End implements PeerConnection.Environment {
-        final PeerConnection connection;
+        PeerConnection connection;
+private final Supplier<PeerConnection> agent;
 
         /** The time at which each of the peer's packets arrived. */
         final Map<Integer, Long> received = new TreeMap<>();
 
-        boolean overloaded;
+        /** The checks and responses that this end has sent. */
+final List<StunMessage> sentChecks = new ArrayList<>();
+
+boolean overloaded;
         boolean agentRuns = true;
         boolean acceptsDirect = true;
 
@@ -109,11 +114,13 @@ final class SimulatedTunnel {
         End(int number, int peer, PrivateKey key, PublicKey peerKey) {
             peerEndpoint = endpoint(peer);
             var config = new PeerConnection.Config(key, peerKey, List.of(peerEndpoint), peerEndpoint);
-            connection = new PeerConnection(NodeId.of(number), NodeId.of(peer), config, this, new Semaphore(1_000));
+            agent = () -> new PeerConnection(NodeId.of(number), NodeId.of(peer), config, this, new Semaphore(1_000)); connection = agent.get();
             after(0, this::resync);
         }
 
-        private End peer() {
+        void restartAgent() { connection = agent.get(); }
+
+private End peer() {
             return equals(a) ? b : a;
         }
 
@@ -222,7 +229,7 @@ final class SimulatedTunnel {
 
         @Override
         public void sendToPeer(NetworkPath path, ByteBuf packet) {
-            packetsSent++;
+            packetsSent++; StunMessage.parse(packet.copy()).ifPresent(sentChecks::add);
             ByteBuf copy = packet.copy();
             if (path instanceof NetworkPath.Direct) {
                 lastDirectSend = now;
@@ -248,7 +255,7 @@ final class SimulatedTunnel {
                 StunMessage.parse(packet)
                         .ifPresentOrElse(
                                 message -> connection.onStunMessage(
-                                        message, path, response -> sendToPeer(path, Unpooled.wrappedBuffer(response))),
+                                        message, path, (response, isFresh) -> sendToPeer(path, Unpooled.wrappedBuffer(response))),
                                 () -> connection.onRelayedPacket(packet));
             }
         }

@@ -60,7 +60,10 @@ public final class Relay implements AutoCloseable {
     private final LongAdder forwardedBytes = new LongAdder();
     private final LongAdder droppedPackets = new LongAdder();
 
-    private static final class Session {
+    /** The registration number with which a new session starts. No session that has ended has used it. */
+private long firstRegistration;
+
+private static final class Session {
         final NodeId node;
         final long bits;
         final FairShareLimiter.Account account = new FairShareLimiter.Account();
@@ -75,7 +78,10 @@ public final class Relay implements AutoCloseable {
         /** The address from which frames are accepted. It outlives a UDP downlink, for the frames in flight. */
         @Nullable InetSocketAddress address;
 
-        long refreshedMillis;
+        /** Increases whenever the node sets up or refreshes a transport, which invalidates its earlier requests. */
+long registration;
+
+long refreshedMillis;
 
         // The node's status in the cluster state that was checked last.
         @Nullable Revision checked;
@@ -84,7 +90,7 @@ public final class Relay implements AutoCloseable {
         boolean isSpoke;
         boolean wasContacted;
 
-        Session(NodeId node) {
+        Session(NodeId node, long registration) { this.registration = registration;
             this.node = node;
             bits = RelayFrame.bits(node);
         }
@@ -175,10 +181,10 @@ public final class Relay implements AutoCloseable {
         if (!isActive(state.get(), node)) {
             return;
         }
-        Endpoint source = Endpoint.of(sender);
+        Session existing = sessions.get(RelayFrame.bits(node)); long registration = existing == null ? firstRegistration : existing.registration;
         try {
             authenticator
-                    .authenticate(request, node, source, UdpEventLoop.nowMillis())
+                    .authenticate(request, node, Endpoint.of(sender), registration, UdpEventLoop.nowMillis())
                     .ifPresent(result -> {
                         if (result.registered()) {
                             Session session = refresh(node);
@@ -236,7 +242,7 @@ public final class Relay implements AutoCloseable {
     }
 
     private Session refresh(NodeId node) {
-        Session session = sessions.computeIfAbsent(RelayFrame.bits(node), bits -> new Session(node));
+        Session session = sessions.computeIfAbsent(RelayFrame.bits(node), bits -> new Session(node, firstRegistration));
         session.refreshedMillis = UdpEventLoop.nowMillis();
         return session;
     }
@@ -255,7 +261,7 @@ public final class Relay implements AutoCloseable {
             session.draining = previous;
             previous.close();
         }
-        session.downlink = downlink;
+        session.downlink = downlink; session.registration++;
     }
 
     private void expireSessions() {
@@ -269,7 +275,7 @@ public final class Relay implements AutoCloseable {
     }
 
     private void remove(Session session, String reason) {
-        sessions.remove(session.bits);
+        sessions.remove(session.bits); firstRegistration = Math.max(firstRegistration, session.registration);
         setAddress(session, null);
         Optional.ofNullable(session.uplink).ifPresent(HttpUplink::close);
         abort(session.draining, reason);

@@ -14,10 +14,11 @@ import java.util.Optional;
 /**
  * Answers the STUN Binding requests with which nodes register over UDP. A request is signed with the node's relay key.
  * It must also echo a nonce (RFC 8489 section 9.2), which proves that the node receives at the source address, so that
- * neither a replay nor a forged address can redirect frames. Anything else gets no response. Stateless and thread-safe.
+ * a forged address cannot redirect frames. A nonce is valid for one registration, so a replay cannot either.
+ * Anything else gets no response. Stateless and thread-safe.
  */
 final class RelayAuthenticator {
-    private static final int STALE_NONCE = 438;
+    
     private static final int NONCE_BYTES = 16;
 
     /** A nonce is valid for the period in which it was issued and for the next. */
@@ -33,27 +34,27 @@ final class RelayAuthenticator {
         this.keys = keys;
     }
 
-    Optional<Result> authenticate(StunMessage request, NodeId node, Endpoint source, long nowMillis) {
+    /** @param registration the number of the node's last registration; the caller increments it after a success */
+Optional<Result> authenticate(StunMessage request, NodeId node, Endpoint source, long registration, long nowMillis) {
         Bytes key = keys.keyOf(node);
         if (request.type() != StunMessage.REQUEST || !request.isSignedWith(key)) {
             return Optional.empty();
         }
         long period = Math.floorDiv(nowMillis, NONCE_PERIOD_MILLIS);
-        byte[] current = nonce(node, source, period);
+        byte[] current = nonce(node, source, registration, period);
         boolean valid = request.attribute(StunMessage.NONCE)
                 .filter(nonce -> MessageDigest.isEqual(nonce.toArray(), current)
-                        || MessageDigest.isEqual(nonce.toArray(), nonce(node, source, period - 1)))
+                        || MessageDigest.isEqual(nonce.toArray(), nonce(node, source, registration, period - 1)))
                 .isPresent();
         StunMessage.Builder response = valid
                 ? StunMessage.builder(StunMessage.SUCCESS, request.transaction())
                         .mappedAddress(source)
-                : StunMessage.builder(StunMessage.ERROR, request.transaction()).error(STALE_NONCE);
-        return Optional.of(
-                new Result(Bytes.of(response.add(StunMessage.NONCE, current).sign(key)), valid));
+                : StunMessage.builder(StunMessage.ERROR, request.transaction()).error(StunMessage.STALE_NONCE);
+        byte[] next = valid ? nonce(node, source, registration + 1, period) : current; return Optional.of(new Result(Bytes.of(response.add(StunMessage.NONCE, next).sign(key)), valid));
     }
 
-    private byte[] nonce(NodeId node, Endpoint source, long period) {
-        byte[] input = (node + " " + source + " " + period).getBytes(StandardCharsets.US_ASCII);
+    private byte[] nonce(NodeId node, Endpoint source, long registration, long period) {
+        byte[] input = (node + " " + source + " " + registration + " " + period).getBytes(StandardCharsets.US_ASCII);
         return HexFormat.of()
                 .formatHex(StunMessage.hmac(nonceSecret, input), 0, NONCE_BYTES / 2)
                 .getBytes(StandardCharsets.US_ASCII);

@@ -187,7 +187,8 @@ class RelayTest extends ManagerTestBase {
                     member.getLocalPort(),
                     exchange(member, registration).mappedAddress().orElseThrow().port());
 
-            StunMessage replayed = exchange(attacker, registration);
+            assertEquals(StunMessage.ERROR, exchange(member, registration).type(), "a replay from the same address");
+StunMessage replayed = exchange(attacker, registration);
             assertEquals(StunMessage.ERROR, replayed.type());
             assertEquals(StunMessage.parse(registration).orElseThrow().transaction(), replayed.transaction());
         }
