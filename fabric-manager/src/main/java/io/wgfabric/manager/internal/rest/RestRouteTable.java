@@ -4,7 +4,6 @@ import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.ADMIN;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.ANYONE;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.ITSELF;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.LEAVING;
-import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.LOOPBACK;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.MANAGER;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.NODE;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.OPERATOR;
@@ -688,7 +687,7 @@ private final DnsResource dns;
                         .named(ApiTag.CLUSTER, "getApiSpecification")
                         .describedAs("Returns this OpenAPI document.")
                         .returns(JsonNode.class),
-                route(GET, "/metrics", this::serveMetrics, VIEWER, MANAGER, LOOPBACK)
+                route(GET, "/metrics", this::serveMetrics, VIEWER, MANAGER)
                         .named(ApiTag.MONITORING, "getMetrics")
                         .describedAs("Returns this manager's Prometheus metrics.")
                         .produces("text/plain"));

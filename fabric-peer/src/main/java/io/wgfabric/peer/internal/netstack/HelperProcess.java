@@ -51,7 +51,7 @@ final class HelperProcess {
 
     /** Starts a helper and waits until it is ready. The caller must hold the lock on the data directory. */
     static HelperProcess start(Path dataDirectory, @Nullable Path executable) throws IOException {
-        var helper = new HelperProcess(createDirectory(dataDirectory.toAbsolutePath()), executable);
+        var helper = new HelperProcess(createDirectory(DirectoryOwnershipCheck.require(dataDirectory)), executable);
         Thread thread = new Thread(helper::monitor, "fabric-netstack-monitor");
         thread.setDaemon(true);
         thread.start();
@@ -81,9 +81,8 @@ final class HelperProcess {
         try (var stale = Files.newDirectoryStream(dataDirectory, DIRECTORY_PREFIX + "[0-9]*")) {
             stale.forEach(HelperProcess::delete);
         }
-        Path directory = dataDirectory.toString().getBytes(StandardCharsets.UTF_8).length > MAX_PARENT_BYTES
-                ? Files.createTempDirectory(DIRECTORY_PREFIX)
-                : Files.createTempDirectory(dataDirectory, DIRECTORY_PREFIX);
+        Path parent = dataDirectory.toString().getBytes(StandardCharsets.UTF_8).length > MAX_PARENT_BYTES ? DirectoryOwnershipCheck.require(Path.of(System.getProperty("java.io.tmpdir"))) : dataDirectory;
+Path directory = Files.createTempDirectory(parent, DIRECTORY_PREFIX);
         AtomicFiles.restrictAclToOwner(directory);
         return directory;
     }

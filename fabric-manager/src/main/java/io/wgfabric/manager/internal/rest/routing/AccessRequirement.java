@@ -37,9 +37,7 @@ public enum AccessRequirement {
     /** An API credential or signed-in user with write access. */
     OPERATOR,
     /** Requires the admin role, which can also manage API credentials, keys and the access policy. */
-    ADMIN,
-    /** Any caller that connects from a loopback address. */
-    LOOPBACK;
+    ADMIN;
 
     private boolean allows(ApiCallerIdentity caller, @Nullable String pathNode) {
         return switch (this) {
@@ -65,7 +63,7 @@ public enum AccessRequirement {
             case VIEWER -> caller instanceof ApiUser;
             case OPERATOR -> caller instanceof ApiUser user && user.role() != OperatorRole.VIEWER;
             case ADMIN -> caller instanceof ApiUser user && user.role() == OperatorRole.ADMIN;
-            case LOOPBACK -> isLoopback(caller.remoteAddress());
+            
         };
     }
 
@@ -73,14 +71,6 @@ public enum AccessRequirement {
         return node.id().text().equals(pathNode) || node.name().text().equals(pathNode);
     }
 
-    private static boolean isLoopback(String address) {
-        try {
-            // The text is an IP literal taken from the connection, so no DNS lookup occurs.
-            return InetAddress.getByName(address).isLoopbackAddress();
-        } catch (java.net.UnknownHostException e) {
-            return false;
-        }
-    }
 
     /**
      * Checks that a caller meets at least one access requirement. {@code pathNode} is the node named in the URL path.

@@ -2,7 +2,6 @@ package io.wgfabric.manager.internal.rest.openapi;
 
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.ADMIN;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.ANYONE;
-import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.LOOPBACK;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.OPERATOR;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.VIEWER;
 
@@ -49,7 +48,6 @@ public final class OpenApiGenerator {
                     + " the original response; a different request with that key is rejected.");
 
     private static final Set<AccessRequirement> OPERATOR_ROLES = EnumSet.of(VIEWER, OPERATOR, ADMIN);
-    private static final Set<AccessRequirement> UNAUTHENTICATED = EnumSet.of(ANYONE, LOOPBACK);
     private static final Pattern UPPER_CASE_IN_TITLE = Pattern.compile("\\b(api|ca|dns|ipam)\\b|\\bip(?=v)|^.");
     private static final String NODE_SCHEME = "node";
     private static final String OPERATOR_SCHEME = "operator";
@@ -179,7 +177,7 @@ public final class OpenApiGenerator {
         ArrayNode allowedCallers = operation.putArray(OpenApiDocument.ALLOWED_CALLERS_FIELD);
         allowed.forEach(requirement -> allowedCallers.add(requirement.name().toLowerCase(Locale.ROOT)));
         ArrayNode security = operation.putArray("security");
-        if (!Collections.disjoint(allowed, UNAUTHENTICATED)) {
+        if (allowed.contains(ANYONE)) {
             security.addObject();
         }
         if (!Collections.disjoint(allowed, OPERATOR_ROLES)) {
@@ -187,7 +185,7 @@ public final class OpenApiGenerator {
         }
         EnumSet<AccessRequirement> nodes = EnumSet.copyOf(allowed);
         nodes.removeAll(OPERATOR_ROLES);
-        nodes.removeAll(UNAUTHENTICATED);
+        nodes.remove(ANYONE);
         if (!nodes.isEmpty()) {
             security.addObject().putArray(NODE_SCHEME);
         }
