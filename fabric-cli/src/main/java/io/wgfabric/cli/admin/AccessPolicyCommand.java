@@ -1,5 +1,10 @@
 package io.wgfabric.cli.admin;
 
+import java.util.regex.Pattern;
+import java.nio.charset.StandardCharsets;
+import java.util.regex.Matcher;
+import io.wgfabric.manager.client.FabricClientException;
+import java.net.HttpURLConnection;
 import static io.wgfabric.cli.output.CountFormat.pluralize;
 
 import io.wgfabric.api.policy.AccessPolicy;
@@ -49,8 +54,11 @@ public final class AccessPolicyCommand {
     private static final int MAX_BYTES = 64 << 10;
     private static final String FILE_FORMAT = "The file is YAML or JSON. See docs/reference/policy.md.";
 
-    private static AccessPolicy read(InputFile file) throws IOException {
-        JsonNode tree = StrictYamlParser.parse(file.read(MAX_BYTES), file.toString(), "rules");
+    /** The comment with which {@code policy show} starts its output. */
+private static final Pattern VERSION_COMMENT = Pattern.compile("^# version ([0-9]{1,9}), set by ", Pattern.MULTILINE);
+
+private static AccessPolicy parse(InputFile file, byte[] content) {
+        JsonNode tree = StrictYamlParser.parse(content, file.toString(), "rules");
         AccessPolicy policy = YamlCodec.convert(tree, AccessPolicy.class, file.toString());
         policy.inputError().ifPresent(error -> {
             throw new IllegalArgumentException(file + ": " + error);
@@ -82,11 +90,23 @@ RolloutOption rollout = new RolloutOption();
         @Mixin
         private InputFileOption input = new InputFileOption();
 
-        @Override
-        protected void run() throws IOException {
-            AccessPolicy policy = read(input.file());
-            printer.print(
-                    client.api().setPolicy(policy, mergeTenants),
+        @Option(names = "--force", description = "Apply a file from 'fabric policy show' although the policy has changed since then.")
+private boolean force;
+
+private ManagerResponse<PolicyImpact> apply() throws IOException {
+byte[] content = input.file().read(MAX_BYTES);
+AccessPolicy policy = parse(input.file(), content);
+Matcher comment = VERSION_COMMENT.matcher(new String(content, StandardCharsets.UTF_8));
+String version = !force && comment.find() ? comment.group(1) : null;
+try { return client.api().setPolicy(policy, mergeTenants, version); } catch (FabricClientException e) {
+if (e.status() == HttpURLConnection.HTTP_PRECON_FAILED) {
+throw new IOException(input.file() + " is based on version " + version + " of the policy, which is no longer" + " the active one; edit the output of 'fabric policy show' again, or use --force", e);
+}
+throw e;
+}
+}
+
+@Override protected void run() throws IOException { printer.print(apply(),
                     effect -> "Applied the policy: " + formatSummary(effect)); rollout.report(client.api(), printer);
         }
     }
@@ -114,7 +134,7 @@ RolloutOption rollout = new RolloutOption();
 
         @Override
         protected void run() throws IOException {
-            AccessPolicy policy = read(input.file());
+            AccessPolicy policy = parse(input.file(), input.file().read(MAX_BYTES));
             ManagerResponse<PolicyImpact> response = client.api().testPolicy(policy);
             List<String> failures = response.value().failures();
             String failureLines =
@@ -228,9 +248,7 @@ RolloutOption rollout = new RolloutOption();
                         "policy version " + target + " not found; see 'fabric policy history'");
             }
             // The policy is sent back as received, because an unknown field could restrict access.
-            JsonNode policy = history.json().path(versions.indexOf(target)).path("policy");
-            printer.print(
-                    policy.isMissingNode() ? api.removePolicy(mergeTenants) : api.setPolicyJson(policy, mergeTenants),
+            JsonNode policy = history.json().path(versions.indexOf(target)).path("policy"); String etag = Integer.toString(newest); printer.print(policy.isMissingNode() ? api.removePolicy(mergeTenants, etag) : api.setPolicyJson(policy, mergeTenants, etag),
                     effect -> policy.isMissingNode()
                             ? "Removed the policy: all traffic between nodes is allowed.\n" + formatImpact(effect)
                             : "Restored policy version " + target + ": " + formatSummary(effect)); rollout.report(client.api(), printer);

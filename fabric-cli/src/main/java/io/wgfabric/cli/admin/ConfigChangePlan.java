@@ -212,13 +212,10 @@ final class ConfigChangePlan {
     }
 
     private void planMesh(MeshConfig desired) {
-        if (!desired.topology().equals(live.mesh.topology())
-                || !Objects.equals(desired.rotateEvery(), live.mesh.rotateEvery())) {
+        if (!desired.toRequest().equals(live.mesh.toRequest())) {
             addRequest(
                     "~ mesh: topology " + desired.topology() + ", keys rotated "
-                            + (desired.rotateEvery() == null ? "on demand" : "every " + desired.rotateEvery()),
-                    api -> api.setMesh(new ApiRequests.MeshSettingsRequest(
-                            desired.topology(), DeclarativeClusterConfig.toSeconds(desired.rotateEvery()))));
+                            + (desired.rotateEvery() == null ? "on demand" : "every " + desired.rotateEvery()) + (Objects.equals(desired.relayRate(), live.mesh.relayRate()) ? "" : ", relay rate " + Objects.requireNonNullElse(desired.relayRate(), "default")), api -> api.setMesh(desired.toRequest(), null));
         }
         if (!Objects.equals(desired.presharedKeys(), live.mesh.presharedKeys())) {
             boolean enabled = desired.presharedKeys() != null;

@@ -23,7 +23,7 @@ import picocli.CommandLine.TypeConversionException;
 /** Implements {@code fabric mesh}, which manages cluster-wide mesh settings. */
 @Command(
         name = "mesh",
-        description = "Manage mesh settings: topology, automatic key rotation and pre-shared keys.",
+        description = "Manage mesh settings: topology, automatic key rotation, relay rate and pre-shared keys.",
         footer = {"  fabric mesh show", "  fabric mesh set --rotate-every 30d"})
 @LazySubcommands({MeshSettingsCommand.ShowCommand.class, MeshSettingsCommand.SetCommand.class})
 public final class MeshSettingsCommand {
@@ -64,7 +64,7 @@ public final class MeshSettingsCommand {
 
     @Command(
             name = "show",
-            description = "Show the topology, hubs, key rotation interval and pre-shared key setting.",
+            description = "Show the topology, hubs, key rotation interval, relay rate and pre-shared key setting.",
             footer = "  fabric mesh show -o json")
     static final class ShowCommand extends AbstractApiCommand {
         @Override
@@ -98,6 +98,9 @@ public final class MeshSettingsCommand {
                 description = "Interval for automatic WireGuard key rotation, e.g. 12h or 30d, or 'never'.")
         private @Nullable Duration rotateEvery;
 
+@Option(names = "--relay-rate", paramLabel = "RATE", converter = RelayRateFormat.class, description = "Bandwidth that each manager's relay divides among the nodes, e.g. 50mbit or 2gbit." + " With 'off', nodes without a direct path cannot connect. Initially 1gbit.")
+private @Nullable Integer relayMbps;
+
         @Option(
                 names = "--pre-shared-keys",
                 paramLabel = "on|off",
@@ -108,7 +111,7 @@ public final class MeshSettingsCommand {
         @Override
         protected void run() throws IOException {
             RestFabricClient api = client.api();
-            if (presharedKeys != null && (topology != null || rotateEvery != null)) {
+            if (presharedKeys != null && (topology != null || rotateEvery != null || relayMbps != null)) {
                 updateSettings(api);
             }
             printer.print(
@@ -122,7 +125,7 @@ public final class MeshSettingsCommand {
             long seconds = rotateEvery == null
                     ? Objects.requireNonNullElse(current.rotateEverySeconds(), 0L)
                     : rotateEvery.toSeconds();
-            return api.setMesh(new ApiRequests.MeshSettingsRequest(newTopology, seconds > 0 ? seconds : null));
+            return api.setMesh(new ApiRequests.MeshSettingsRequest(newTopology, seconds > 0 ? seconds : null, Objects.requireNonNullElse(relayMbps, current.relayMbps())), current.etag());
         }
     }
 
@@ -132,7 +135,7 @@ public final class MeshSettingsCommand {
         return "Topology      " + mesh.topology() + "\nHubs          " + TableCellFormatter.join(mesh.hubs())
                 + "\nKey rotation  "
                 + (seconds == null ? "on demand" : "every " + TimeFormat.formatDuration(Duration.ofSeconds(seconds)))
-                + "\nPSKs          " + (mesh.presharedKeys() ? "on" : "off")
+                + "\nRelay rate    " + RelayRateFormat.format(mesh.relayMbps()) + "\nPSKs          " + (mesh.presharedKeys() ? "on" : "off")
                 + (pendingNodes == 0 ? "" : ", " + pluralize(pendingNodes, "node") + " pending key rotation") + '\n';
     }
 }

@@ -335,7 +335,7 @@ private RolloutOption rollout = new RolloutOption();
                                 + "': use +TAG to add a tag to node " + node + ", or -TAG to remove an existing one");
                     }
                 }
-                response = api.setTags(node, tags);
+                response = api.setTags(node, tags, response.value().etag());
             }
             printer.print(
                     response,

@@ -38,9 +38,9 @@ async function send(method, path, headers, body) {
 
 export const get = async (path) => (await send("GET", path, {})).json();
 
-/** Sends a write request with a new idempotency key. */
-export async function mutate(method, path, body) {
-  const response = await send(method, path, { "Idempotency-Key": crypto.randomUUID() }, body);
+/** Sends a write request with a new idempotency key. With an entity tag, it fails if the object has changed. */
+export async function mutate(method, path, body, etag) {
+  const response = await send(method, path, { "Idempotency-Key": crypto.randomUUID(), ...(etag && { "If-Match": `"${etag}"` }) }, body);
   return response.status === 204 ? null : response.json();
 }
 

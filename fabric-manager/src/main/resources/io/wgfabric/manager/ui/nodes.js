@@ -36,7 +36,7 @@ async function edit(node) {
     const [name, tags] = [values["node-name"].trim(), splitList(values["node-tags"])];
     if (name !== node.name) await mutate("PUT", nodePath(node, "/name"), { name });
     else if (values["node-approve"] === "on") await mutate("POST", nodePath(node, "/approve"));
-    if (tags.join() !== node.tags.join()) await mutate("PUT", nodePath(node, "/tags"), { tags });
+    if (tags.join() !== node.tags.join()) await mutate("PUT", nodePath(node, "/tags"), { tags }, node.etag);
     const days = Number(values["node-days"]);
     if (values["node-days"]) await mutate("POST", `/v1/devices/${node.id}/renew`, { ttlSeconds: days * 86400 });
   }, "Changes saved");

@@ -84,14 +84,7 @@ export function policyEditor(context) {
     const confirmed = latest && await confirmDialog("Apply this policy?", output.textContent, "Apply", [
       latest.version !== baseVersion && el("p", { class: "notice mild" }, `${latest.by} applied version ${latest.version} while you were editing. Your policy replaces it.`),
       diff(toYaml(latest.policy), yaml)]);
-    const replace = async () => {
-      const current = await get("/v1/policy");
-      if (current.version !== latest.version) {
-        throw new Error(`Not applied: ${current.by} has just applied version ${current.version}. Apply again to review the differences.`);
-      }
-      return mutate("PUT", "/v1/policy", yaml);
-    };
-    if (confirmed && await runAction(replace, "Policy applied")) {
+    if (confirmed && await runAction(() => mutate("PUT", "/v1/policy", yaml, latest.etag), "Policy applied")) {
       await context.refresh();
       edit(activeText());
     }

@@ -14,7 +14,7 @@ async function setRoute(node, network, approve, context) {
     approve ? "Approve" : "Withdraw", approve ? [checkbox("site", "Another router serves the same site (failover)")] : [], !approve);
   if (values) {
     const routes = [...(node.routes ?? []).filter((route) => route !== network), ...(approve ? [network] : [])];
-    await runAction(() => mutate("PUT", `/v1/nodes/${node.id}/routes?same-site=${values.site === "on"}`, { routes }),
+    await runAction(() => mutate("PUT", `/v1/nodes/${node.id}/routes?same-site=${values.site === "on"}`, { routes }, node.etag),
       `${network} ${approve ? "approved" : "withdrawn"}`);
     context.refresh();
   }

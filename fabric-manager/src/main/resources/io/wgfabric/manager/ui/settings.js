@@ -15,10 +15,12 @@ async function editMeshSettings(context) {
   const values = await confirmDialog("Edit mesh settings", "Tunnels that remain in the new topology are not interrupted.", "Save", [
     field("Topology", select("topology", [["mesh", "Full mesh"], ["hub", "Hub and spoke"]], mesh.topology)),
     field("Key rotation interval in days (default: never)", input("days", { type: "number", min: "0", step: "any", value: days })),
+    field("Relay rate in Mbit/s (0: off)", input("relay", { type: "number", min: "0", required: true, value: String(mesh.relayMbps) })),
     checkbox("preshared", "Pre-shared keys", mesh.presharedKeys)]);
   if (values) {
     await runAction(async () => {
-      await mutate("PUT", "/v1/mesh", { topology: values.topology, rotateEverySeconds: Math.round(values.days * DAY_SECONDS) || undefined });
+      const rotateEverySeconds = Math.round(values.days * DAY_SECONDS) || undefined;
+      await mutate("PUT", "/v1/mesh", { topology: values.topology, rotateEverySeconds, relayMbps: Number(values.relay) }, mesh.etag);
       if ((values.preshared === "on") !== mesh.presharedKeys) {
         await mutate("PUT", "/v1/mesh/preshared-keys", { enabled: !mesh.presharedKeys });
       }
@@ -42,6 +44,7 @@ export function mount(container, context) {
         summaryCards([
           ["Topology", mesh.topology],
           ["Key rotation", mesh.rotateEverySeconds ? `every ${formatAge(mesh.rotateEverySeconds)}` : "manual"],
+          ["Relay rate", mesh.relayMbps ? `${mesh.relayMbps} Mbit/s` : "off"],
           ["Pre-shared keys", mesh.presharedKeys ? "on" : "off"],
         ]),
         properties("This manager", [

@@ -192,7 +192,10 @@ public sealed interface Command {
      * Replaces the mesh settings. Rejected if the hub topology is requested and no active node is a hub, or if the full
      * mesh is requested while tenants exist.
      */
-    record SetMeshSettings(MeshSettings settings) implements Command {
+    record SetMeshSettings(MeshSettings settings, @Nullable String ifMatch) implements Command {
+public SetMeshSettings(MeshSettings settings) { this(settings, null); }
+
+
         public SetMeshSettings {
             Objects.requireNonNull(settings);
         }
@@ -215,7 +218,10 @@ public sealed interface Command {
      * @param sameSite whether routes that overlap those of other nodes lead to the same site. This node
      *     then becomes a standby for any route that another node actively serves
      */
-    record ApproveRoutes(NodeId node, List<Prefix> routes, boolean sameSite) implements Command {
+    record ApproveRoutes(NodeId node, List<Prefix> routes, boolean sameSite, @Nullable String ifMatch) implements Command {
+public ApproveRoutes(NodeId node, List<Prefix> routes, boolean sameSite) { this(node, routes, sameSite, null); }
+
+
         public ApproveRoutes {
             Objects.requireNonNull(node);
             routes = List.copyOf(routes);
@@ -268,7 +274,10 @@ public sealed interface Command {
      * @param tags the complete new set: at most {@code ClusterLimits.MAX_TAGS} tags, each 1 to {@code
      *     ClusterLimits.MAX_TAG_LENGTH} printable ASCII characters without spaces
      */
-    record TagNode(NodeId node, SortedSet<String> tags) implements Command {
+    record TagNode(NodeId node, SortedSet<String> tags, @Nullable String ifMatch) implements Command {
+public TagNode(NodeId node, SortedSet<String> tags) { this(node, tags, null); }
+
+
         public TagNode {
             Objects.requireNonNull(node);
             Objects.requireNonNull(tags);
@@ -280,7 +289,10 @@ public sealed interface Command {
      *
      * @param mergeTenants whether to accept a change that connects tenants or removes the rules of a tenant
      */
-    record SetPolicy(@Nullable AccessPolicy policy, boolean mergeTenants) implements Command {
+    record SetPolicy(@Nullable AccessPolicy policy, boolean mergeTenants, @Nullable String ifMatch) implements Command {
+public SetPolicy(@Nullable AccessPolicy policy, boolean mergeTenants) { this(policy, mergeTenants, null); }
+
+
 
         /** Creates a command that is rejected if it would merge tenants. */
         public SetPolicy(@Nullable AccessPolicy policy) {

@@ -1,5 +1,6 @@
 package io.wgfabric.core.internal.service;
 
+import io.wgfabric.core.internal.state.EntityTags;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.TokenInfo;
 import io.wgfabric.api.common.Bytes;
@@ -121,9 +122,10 @@ final class DefaultMembership implements Membership {
     }
 
     @Override
-    public CompletionStage<NodeSummary> setTags(Actor actor, RequestId request, NodeId node, Set<String> tags) {
-        return update(actor, request, node, new Command.TagNode(node, new TreeSet<>(tags)));
-    }
+    public CompletionStage<NodeSummary> setTags(Actor actor, RequestId request, NodeId node, Set<String> tags, @Nullable String ifMatch) { return update(actor, request, node, new Command.TagNode(node, new TreeSet<>(tags), ifMatch)); }
+
+@Override
+public CompletionStage<Optional<String>> etag(NodeId node) { return requests.read(view -> view.node(node).map(EntityTags::of)); }
 
     @Override
     public CompletionStage<NodeSummary> setHub(Actor actor, RequestId request, NodeId node, boolean hub) {
@@ -132,8 +134,8 @@ final class DefaultMembership implements Membership {
 
     @Override
     public CompletionStage<NodeSummary> approveRoutes(
-            Actor actor, RequestId request, NodeId node, List<Prefix> routes, boolean sameSite) {
-        return update(actor, request, node, new Command.ApproveRoutes(node, routes, sameSite));
+            Actor actor, RequestId request, NodeId node, List<Prefix> routes, boolean sameSite, @Nullable String ifMatch) {
+        return update(actor, request, node, new Command.ApproveRoutes(node, routes, sameSite, ifMatch));
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.wgfabric.core.internal.service;
 
+import io.wgfabric.core.internal.state.EntityTags;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.internal.state.Cluster;
@@ -33,25 +34,28 @@ final class DefaultPolicyStore implements PolicyStore {
     }
 
     @Override
-    public CompletionStage<Integer> set(Actor actor, RequestId request, AccessPolicy policy, boolean mergeTenants) {
+    public CompletionStage<Integer> set(Actor actor, RequestId request, AccessPolicy policy, boolean mergeTenants, @Nullable String ifMatch) {
         Objects.requireNonNull(policy, "policy");
-        return store(actor, request, policy, mergeTenants);
+        return store(actor, request, policy, mergeTenants, ifMatch);
     }
 
     @Override
-    public CompletionStage<Integer> remove(Actor actor, RequestId request, boolean mergeTenants) {
-        return store(actor, request, null, mergeTenants);
+    public CompletionStage<Integer> remove(Actor actor, RequestId request, boolean mergeTenants, @Nullable String ifMatch) {
+        return store(actor, request, null, mergeTenants, ifMatch);
     }
 
-    private CompletionStage<Integer> store(
-            Actor actor, RequestId request, @Nullable AccessPolicy policy, boolean mergeTenants) {
+    @Override
+public CompletionStage<String> etag() { return requests.read(view -> EntityTags.ofPolicy(view.cluster().map(Cluster::policyVersions).orElse(List.of()))); }
+
+private CompletionStage<Integer> store(
+            Actor actor, RequestId request, @Nullable AccessPolicy policy, boolean mergeTenants, @Nullable String ifMatch) {
         Objects.requireNonNull(actor, "actor");
         Objects.requireNonNull(request, "request");
         return requests.execute(() -> {
             if (policy != null) {
                 requirePassingTests(policy);
             }
-            return fabric.submit(actor, request, new Command.SetPolicy(policy, mergeTenants))
+            return fabric.submit(actor, request, new Command.SetPolicy(policy, mergeTenants, ifMatch))
                     .thenApplyAsync(DefaultPolicyStore::version, fabric.workers());
         });
     }

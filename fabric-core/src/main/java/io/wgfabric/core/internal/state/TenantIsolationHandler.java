@@ -49,7 +49,7 @@ public final class TenantIsolationHandler {
         Cluster cluster = tx.requireCluster();
         if (cluster.meshSettings().topology() != Topology.HUB) {
             MeshSettings hubSettings =
-                    new MeshSettings(Topology.HUB, cluster.meshSettings().rotateEvery());
+                    cluster.meshSettings().withTopology(Topology.HUB);
             tx.cluster = cluster.withMeshSettings(hubSettings);
             tx.events.add(new Event.MeshSettingsSet(hubSettings));
         }

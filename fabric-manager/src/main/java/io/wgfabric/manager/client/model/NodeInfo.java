@@ -39,6 +39,7 @@ import org.jspecify.annotations.Nullable;
  * @param keys the node's WireGuard public keys
  * @param keysSince when the node's current keys were published
  * @param device the state of a device's connection; absent for a node with an agent
+ * @param etag the version of the tags and approved routes, for {@code If-Match}
  * @param stale true if the node was requested individually and no quorum confirmed the read; otherwise absent
  */
 public record NodeInfo(
@@ -56,7 +57,7 @@ public record NodeInfo(
         @JsonUnwrapped JoinInfo enrollment,
         @JsonUnwrapped RoutingInfo routing,
         Instant keysSince,
-        @Nullable DeviceState device,
+        @Nullable DeviceState device, String etag,
         @Nullable Boolean stale) {
     public NodeInfo {
         // Jackson creates an unwrapped component even if none of its fields are present.

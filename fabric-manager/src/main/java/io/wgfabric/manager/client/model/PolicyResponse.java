@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param by the name of the caller that set this version
  * @param policy the active policy; absent if there is none and all traffic is allowed
  * @param unfiltered the nodes that do not fully enforce the policy
+ * @param etag the version of the policy, for {@code If-Match}
  * @param stale true if no quorum confirmed the read; otherwise absent
  */
 public record PolicyResponse(
@@ -20,5 +21,5 @@ public record PolicyResponse(
         @Nullable Instant since,
         @Nullable String by,
         @Nullable AccessPolicy policy,
-        List<UnfilteredNode> unfiltered,
+        List<UnfilteredNode> unfiltered, String etag,
         @Nullable Boolean stale) {}

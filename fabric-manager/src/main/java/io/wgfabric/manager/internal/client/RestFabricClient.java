@@ -200,8 +200,8 @@ public final class RestFabricClient implements FabricClient {
     }
 
     @Override
-    public ManagerResponse<NodeInfo> setTags(String node, Set<String> tags) {
-        return call("PUT", nodePath(node) + "/tags", new SetTagsRequest(new TreeSet<>(tags)), NodeInfo.class);
+    public ManagerResponse<NodeInfo> setTags(String node, Set<String> tags, @Nullable String ifMatch) {
+        return conditional(ifMatch).call("PUT", nodePath(node) + "/tags", new SetTagsRequest(new TreeSet<>(tags)), NodeInfo.class);
     }
 
     @Override
@@ -210,9 +210,9 @@ public final class RestFabricClient implements FabricClient {
     }
 
     @Override
-    public ManagerResponse<NodeInfo> approveRoutes(String node, List<Prefix> routes, boolean sameSite) {
+    public ManagerResponse<NodeInfo> approveRoutes(String node, List<Prefix> routes, boolean sameSite, @Nullable String ifMatch) {
         String path = nodePath(node) + "/routes?same-site=" + sameSite;
-        return call("PUT", path, new SetRoutesRequest(routes), NodeInfo.class);
+        return conditional(ifMatch).call("PUT", path, new SetRoutesRequest(routes), NodeInfo.class);
     }
 
     @Override
@@ -294,9 +294,9 @@ return get("/v1/rollout" + (revision == null ? "" : "?revision=" + revision), Ro
         return get("/v1/mesh", MeshResponse.class);
     }
 
-    /** Sets the topology and the key rotation interval. A null interval disables scheduled rotation. Admins only. */
-    public ManagerResponse<MeshResponse> setMesh(MeshSettingsRequest settings) {
-        return call("PUT", "/v1/mesh", settings, MeshResponse.class);
+    /** Replaces the mesh settings, if they have the given entity tag or that is null. Admins only. */
+    public ManagerResponse<MeshResponse> setMesh(MeshSettingsRequest settings, @Nullable String ifMatch) {
+        return conditional(ifMatch).call("PUT", "/v1/mesh", settings, MeshResponse.class);
     }
 
     /** Enables or disables WireGuard pre-shared keys. This rotates the keys of every node. Admins only. */
@@ -315,13 +315,13 @@ return get("/v1/rollout" + (revision == null ? "" : "?revision=" + revision), Ro
     }
 
     @Override
-    public ManagerResponse<PolicyImpact> setPolicy(AccessPolicy policy, boolean mergeTenants) {
-        return call("PUT", policyPath(mergeTenants), policy, PolicyImpact.class);
+    public ManagerResponse<PolicyImpact> setPolicy(AccessPolicy policy, boolean mergeTenants, @Nullable String ifMatch) {
+        return conditional(ifMatch).call("PUT", policyPath(mergeTenants), policy, PolicyImpact.class);
     }
 
     /** Sets the access policy from JSON. Fields unknown to this client are preserved. Admins only. */
-    public ManagerResponse<PolicyImpact> setPolicyJson(JsonNode policy, boolean mergeTenants) {
-        return call("PUT", policyPath(mergeTenants), policy, PolicyImpact.class);
+    public ManagerResponse<PolicyImpact> setPolicyJson(JsonNode policy, boolean mergeTenants, @Nullable String ifMatch) {
+        return conditional(ifMatch).call("PUT", policyPath(mergeTenants), policy, PolicyImpact.class);
     }
 
     @Override
@@ -330,8 +330,8 @@ return get("/v1/rollout" + (revision == null ? "" : "?revision=" + revision), Ro
     }
 
     @Override
-    public ManagerResponse<PolicyImpact> removePolicy(boolean mergeTenants) {
-        return call("DELETE", policyPath(mergeTenants), null, PolicyImpact.class);
+    public ManagerResponse<PolicyImpact> removePolicy(boolean mergeTenants, @Nullable String ifMatch) {
+        return conditional(ifMatch).call("DELETE", policyPath(mergeTenants), null, PolicyImpact.class);
     }
 
     private static String policyPath(boolean mergeTenants) {
@@ -520,7 +520,11 @@ return get("/v1/rollout" + (revision == null ? "" : "?revision=" + revision), Ro
         }
     }
 
-    private <T> JsonResponse<T> get(String path, Class<T> type) {
+    private RestFabricClient conditional(@Nullable String ifMatch) {
+return ifMatch == null ? this : new RestFabricClient(() -> transport.get().withIfMatch(ifMatch), managersListener, staleListener);
+}
+
+private <T> JsonResponse<T> get(String path, Class<T> type) {
         return request("GET", path, null, type);
     }
 

@@ -1,5 +1,6 @@
 package io.wgfabric.manager.internal.relay;
 
+import java.util.function.LongSupplier;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -12,10 +13,12 @@ import java.util.List;
 final class FairShareLimiter {
     static final long WINDOW_MILLIS = 100;
 
-    private final long bytesPerWindow;
+    private final LongSupplier bytesPerSecond;
     private final List<Account> active = new ArrayList<>();
     private long window = Long.MIN_VALUE;
-    private long share;
+    private long bytesPerWindow;
+private long share;
+private long used;
 
     /** One sender's usage. */
     static final class Account {
@@ -23,14 +26,13 @@ final class FairShareLimiter {
         private long demand;
     }
 
-    FairShareLimiter(long bytesPerSecond) {
-        bytesPerWindow = bytesPerSecond * WINDOW_MILLIS / 1_000;
-    }
+    /** @param bytesPerSecond read once per window */
+FairShareLimiter(LongSupplier bytesPerSecond) { this.bytesPerSecond = bytesPerSecond; }
 
     /** Returns whether a packet is within the sender's share. */
     boolean tryAcquire(Account sender, int bytes, long nowMillis) {
         long current = Math.floorDiv(nowMillis, WINDOW_MILLIS);
-        if (current != window) {
+        if (current != window) { bytesPerWindow = bytesPerSecond.getAsLong() * WINDOW_MILLIS / 1_000; used = 0;
             share = current == window + 1 ? fairShare() : bytesPerWindow;
             window = current;
             active.forEach(account -> account.demand = 0);
@@ -39,8 +41,11 @@ final class FairShareLimiter {
         if (sender.demand == 0) {
             active.add(sender);
         }
-        sender.demand += bytes;
-        return sender.demand <= share;
+        // Senders that were silent in the last window must not each get the whole bandwidth.
+long limit = used < bytesPerWindow ? share : Math.min(share, bytesPerWindow / active.size());
+// A share can be smaller than a packet, so the packet that exhausts it still passes.
+boolean passes = sender.demand < limit;
+sender.demand += bytes; used += passes ? bytes : 0; return passes;
     }
 
     private long fairShare() {

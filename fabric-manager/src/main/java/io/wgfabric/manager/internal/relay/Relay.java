@@ -1,5 +1,7 @@
 package io.wgfabric.manager.internal.relay;
 
+import io.wgfabric.api.internal.state.MeshSettings;
+import io.wgfabric.api.internal.state.Cluster;
 import io.netty.buffer.ByteBuf;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
@@ -40,8 +42,11 @@ import org.jspecify.annotations.Nullable;
  * <p>A node has one session, which uses the transport that the node set up last.
  */
 public final class Relay implements AutoCloseable {
-    /** The default bandwidth that the senders share: 1 Gbit/s. */
-    public static final long DEFAULT_BYTES_PER_SECOND = 125_000_000;
+private static final int NOT_STUN = -1;
+private static final long BYTES_PER_MEGABIT = 125_000;
+
+/** The rate for connectivity checks while the relay forwards no traffic. */
+private static final int MIN_MBPS = 1;
 
     private static final Logger LOGGER = System.getLogger(Relay.class.getName());
 
@@ -51,7 +56,7 @@ public final class Relay implements AutoCloseable {
     private final Supplier<FabricStateView> state;
     private final Consumer<NodeId> onContact;
     private final RelayAuthenticator authenticator;
-    private final FairShareLimiter limiter;
+    private final FairShareLimiter limiter = new FairShareLimiter(() -> Math.max(rateMbps(), MIN_MBPS) * BYTES_PER_MEGABIT);
     private final UdpEventLoop loop = new UdpEventLoop("fabric-relay");
     private final UdpEventLoop.Timer expiry = loop.newTimer(this::expireSessions);
     private final HttpDownlink.QueueBudget queueBudget = new HttpDownlink.QueueBudget();
@@ -66,7 +71,11 @@ private long firstRegistration;
 private static final class Session {
         final NodeId node;
         final long bits;
-        final FairShareLimiter.Account account = new FairShareLimiter.Account();
+        final FairShareLimiter.Account traffic = new FairShareLimiter.Account();
+
+/** Checks have their own share, or a node that exceeds its rate would take the path for broken. */
+final FairShareLimiter.Account checks = new FairShareLimiter.Account();
+
 
         @Nullable HttpUplink uplink;
 
@@ -98,11 +107,11 @@ long refreshedMillis;
 
     /** @param onContact receives a node when another first sends to it after a change of the state; must not block */
     public Relay(
-            Supplier<FabricStateView> state, RelayKeyIssuer keys, long bytesPerSecond, Consumer<NodeId> onContact) {
+            Supplier<FabricStateView> state, RelayKeyIssuer keys,  Consumer<NodeId> onContact) {
         this.onContact = onContact;
         this.state = state;
         authenticator = new RelayAuthenticator(keys);
-        limiter = new FairShareLimiter(bytesPerSecond);
+        
         loop.execute(this::expireSessions);
     }
 
@@ -209,7 +218,11 @@ long refreshedMillis;
             destination.wasContacted = true;
             onContact.accept(destination.node);
         }
-        if (limiter.tryAcquire(source.account, frame.readableBytes(), UdpEventLoop.nowMillis())
+        int stunType = StunMessage.parse(RelayFrame.payload(frame)).map(StunMessage::type).orElse(NOT_STUN);
+boolean isTraffic = stunType == NOT_STUN && source.bits != destination.bits;
+// A relay that is off still delivers the checks that open NATs. Without their responses, no node selects it.
+if ((isTraffic || stunType == StunMessage.SUCCESS) && rateMbps() == 0) { return false; }
+if (limiter.tryAcquire(isTraffic ? source.traffic : source.checks, frame.readableBytes(), UdpEventLoop.nowMillis())
                 && downlink.send(RelayFrame.slot(frame), source.bits, RelayFrame.payload(frame))) {
             forwardedBytes.add(frame.readableBytes());
             return true;
@@ -218,7 +231,9 @@ long refreshedMillis;
         return false;
     }
 
-    /** Two spokes, and thus two tenants, have no tunnel. A frame to the sender itself tests its transport. */
+    private int rateMbps() { return state.get().cluster().map(Cluster::meshSettings).orElse(MeshSettings.DEFAULT).relayMbpsOrDefault(); }
+
+/** Two spokes, and thus two tenants, have no tunnel. A frame to the sender itself tests its transport. */
     private boolean mayConnect(Session source, Session destination) {
         FabricStateView view = state.get();
         return check(source, view)

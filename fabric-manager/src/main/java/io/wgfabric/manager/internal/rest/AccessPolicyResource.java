@@ -1,5 +1,6 @@
 package io.wgfabric.manager.internal.rest;
 
+import io.wgfabric.core.internal.state.EntityTags;
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.invalid;
 
 import io.wgfabric.api.internal.state.Cluster;
@@ -62,8 +63,8 @@ final class AccessPolicyResource {
         support.respondToRead(exchange, read -> {
             FabricStateView view = read.view();
             List<PolicyVersion> versions = versions(view);
-            if (versions.isEmpty()) {
-                return new PolicyResponse(null, null, null, null, List.of(), read.staleFlag());
+            String etag = EntityTags.ofPolicy(versions); exchange.setEntityTag(etag); if (versions.isEmpty()) {
+                return new PolicyResponse(null, null, null, null, List.of(), etag, read.staleFlag());
             }
             PolicyVersion latest = versions.get(versions.size() - 1);
             List<UnfilteredNode> unfiltered = latest.policy() == null ? List.of() : unfilteredNodes(view);
@@ -73,7 +74,7 @@ final class AccessPolicyResource {
                     author(view, latest),
                     latest.policy(),
                     unfiltered,
-                    read.staleFlag());
+                    etag, read.staleFlag());
         });
     }
 
@@ -161,13 +162,13 @@ final class AccessPolicyResource {
         AccessPolicy policy = exchange.parseJsonOrYamlBody(AccessPolicy.class, "rules");
         boolean merge = exchange.booleanParam("merge-tenants");
         respondWithImpact(
-                exchange, policy, context.api().policy().set(exchange.actor(), exchange.requestId(), policy, merge));
+                exchange, policy, context.api().policy().set(exchange.actor(), exchange.requestId(), policy, merge, exchange.ifMatch()));
     }
 
     void remove(RestExchange exchange) {
         boolean merge = exchange.booleanParam("merge-tenants");
         respondWithImpact(
-                exchange, ALLOW_ALL, context.api().policy().remove(exchange.actor(), exchange.requestId(), merge));
+                exchange, ALLOW_ALL, context.api().policy().remove(exchange.actor(), exchange.requestId(), merge, exchange.ifMatch()));
     }
 
     /**

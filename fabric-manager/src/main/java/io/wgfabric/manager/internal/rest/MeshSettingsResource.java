@@ -1,5 +1,6 @@
 package io.wgfabric.manager.internal.rest;
 
+import io.wgfabric.core.internal.state.EntityTags;
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.validated;
 
 import io.wgfabric.api.internal.state.Cluster;
@@ -30,12 +31,12 @@ final class MeshSettingsResource {
     }
 
     void show(RestExchange exchange) {
-        support.respondToRead(exchange, read -> toResponse(read.view()));
+        support.respondToRead(exchange, read -> { MeshResponse mesh = toResponse(read.view()); exchange.setEntityTag(mesh.etag()); return mesh; });
     }
 
     void update(RestExchange exchange) {
         MeshSettings settings = parseSettings(exchange.parseBody(MeshSettingsRequest.class));
-        support.respondToCommand(exchange, new Command.SetMeshSettings(settings), 200, this::toResponse);
+        support.respondToCommand(exchange, new Command.SetMeshSettings(settings, exchange.ifMatch()), 200, this::toResponse);
     }
 
     void setPresharedKeys(RestExchange exchange) {
@@ -48,7 +49,7 @@ final class MeshSettingsResource {
     private static MeshSettings parseSettings(MeshSettingsRequest body) {
         Long seconds = body.rotateEverySeconds();
         Duration rotateEvery = seconds == null ? null : Duration.ofSeconds(seconds);
-        return validated(() -> new MeshSettings(Topology.parse(body.topology()), rotateEvery));
+        return validated(() -> new MeshSettings(Topology.parse(body.topology()), rotateEvery, body.relayMbps()));
     }
 
     private MeshResponse toResponse(FabricStateView view) {
@@ -58,7 +59,7 @@ final class MeshSettingsResource {
         Duration rotationInterval = settings.rotateEvery();
         return new MeshResponse(
                 settings.topology().text(),
-                rotationInterval == null ? null : rotationInterval.toSeconds(),
+                rotationInterval == null ? null : rotationInterval.toSeconds(), settings.relayMbpsOrDefault(),
                 view.nodes().stream()
                         .filter(node -> node.isActive() && node.isHub() && presence.hasTunnel(node.id()))
                         .map(Node::name)
@@ -67,6 +68,6 @@ final class MeshSettingsResource {
                 view.nodes().stream()
                         .filter(node -> node.isActive() && node.hasAgent() && presence.hasTunnel(node.id()))
                         .filter(node -> !node.keys().equals(node.keys().withGeneration(preshared.activeGeneration())))
-                        .count());
+                        .count(), EntityTags.of(settings));
     }
 }

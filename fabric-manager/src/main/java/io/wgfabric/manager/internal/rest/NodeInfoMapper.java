@@ -1,5 +1,6 @@
 package io.wgfabric.manager.internal.rest;
 
+import io.wgfabric.core.internal.state.EntityTags;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.internal.state.KeyRotation;
 import io.wgfabric.api.internal.state.Node;
@@ -172,8 +173,7 @@ final class NodeInfoMapper {
                         approved.isEmpty() ? null : approved,
                         standby.isEmpty() ? null : standby),
                 node.keysValidSince(),
-                device,
-                stale);
+                device, EntityTags.of(node), stale);
     }
 
     private static HeartbeatInfo heartbeatInfo(Heartbeat heartbeat, @Nullable String drift, @Nullable String from) {

@@ -311,7 +311,7 @@ private final DnsResource dns;
                         .describedAs("Replaces all tags of a node.")
                         .parameter(NODE_ID)
                         .accepts(ApiRequests.SetTagsRequest.class)
-                        .returns(NodeInfo.class),
+                        .conditional().returns(NodeInfo.class),
                 route(PUT, "/v1/nodes/{id}/hub", nodes::setHub, OPERATOR, MANAGER)
                         .named(ApiTag.NODES, "setNodeHub")
                         .describedAs("Sets whether a node is a hub, which forwards traffic"
@@ -340,7 +340,7 @@ private final DnsResource dns;
                                 boolean.class,
                                 "Make the node a standby router for subnets that another node already routes.")
                         .accepts(SetRoutesRequest.class)
-                        .returns(NodeInfo.class),
+                        .conditional().returns(NodeInfo.class),
                 route(GET, "/v1/nodes/{id}/gateway-keys", devices::gatewayKeys, ITSELF)
                         .named(ApiTag.AGENT, "getGatewayKeys")
                         .describedAs("Returns the WireGuard keys for a node's tunnels to agentless devices.")
@@ -392,7 +392,7 @@ private final DnsResource dns;
                         .returns(AgentlessDeviceMessages.GatewayList.class),
                 route(GET, "/v1/mesh", mesh::show, VIEWER, MANAGER)
                         .named(ApiTag.MESH, "getMeshSettings")
-                        .describedAs("Returns the topology, hubs, automatic key rotation interval and PSK setting.")
+                        .describedAs("Returns the topology, hubs, automatic key rotation interval, relay rate and PSK setting.")
                         .returns(ApiResponses.MeshResponse.class),
                 route(GET, "/v1/mesh/tunnels", pairs::listForMesh, VIEWER, MANAGER)
                         .named(ApiTag.MESH, "listTunnelReports")
@@ -401,9 +401,9 @@ private final DnsResource dns;
                         .returnsPage(ApiResponses.NodeTunnelReports.class, NodeConnectivityResource.MAX_NODES),
                 route(PUT, "/v1/mesh", mesh::update, ADMIN)
                         .named(ApiTag.MESH, "setMeshSettings")
-                        .describedAs("Updates the topology and the automatic key rotation interval.")
+                        .describedAs("Replaces the topology, the automatic key rotation interval and the relay rate.")
                         .accepts(ApiRequests.MeshSettingsRequest.class)
-                        .returns(ApiResponses.MeshResponse.class),
+                        .conditional().returns(ApiResponses.MeshResponse.class),
                 route(PUT, "/v1/mesh/preshared-keys", mesh::setPresharedKeys, ADMIN)
                         .named(ApiTag.MESH, "setPresharedKeys")
                         .describedAs("Enables or disables a separate WireGuard preshared key (PSK) for"
@@ -419,12 +419,12 @@ private final DnsResource dns;
                         .describedAs("Sets the access policy if its embedded tests pass." + ALSO_YAML)
                         .query("merge-tenants", boolean.class, "Confirm a change that ends the isolation of tenants.")
                         .accepts(AccessPolicy.class)
-                        .returns(PolicyImpact.class),
+                        .conditional().returns(PolicyImpact.class),
                 route(DELETE, "/v1/policy", policies::remove, ADMIN)
                         .named(ApiTag.POLICY, "removePolicy")
                         .describedAs("Removes the access policy, allowing all traffic between nodes.")
                         .query("merge-tenants", boolean.class, "Confirm a change that ends the isolation of tenants.")
-                        .returns(PolicyImpact.class),
+                        .conditional().returns(PolicyImpact.class),
                 route(POST, "/v1/policy/test", policies::test, VIEWER, MANAGER)
                         .named(ApiTag.POLICY, "testPolicy")
                         .describedAs("Previews the effect of an access policy without applying it." + ALSO_YAML)

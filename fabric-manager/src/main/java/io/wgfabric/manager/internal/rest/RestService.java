@@ -94,7 +94,7 @@ public final class RestService implements RequestHandler, AutoCloseable {
                 context.fabric(), trust, context.rejections(), anonymousLimiter, sessions, oidc, context.clock());
         broadcaster = new NetmapUpdateSender(context, stallTimeout, maxStreams);
         relay = new Relay(
-                context.fabric()::view, context.relayKeys(), Relay.DEFAULT_BYTES_PER_SECOND, broadcaster::sendDeferred);
+                context.fabric()::view, context.relayKeys(),  broadcaster::sendDeferred);
         metrics = new ManagerMetrics(context, broadcaster::size, relay);
         routes = new RestRouteTable(
                 context, auth, sessions, oidc, metrics, broadcaster, new RelayResource(relay, context.relayKeys()));

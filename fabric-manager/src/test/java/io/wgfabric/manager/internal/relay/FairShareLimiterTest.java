@@ -12,7 +12,7 @@ class FairShareLimiterTest {
     private static final int PACKET_BYTES = 1_000;
 
     /** 100 packets per window. */
-    private final FairShareLimiter limiter = new FairShareLimiter(1_000_000);
+    private final FairShareLimiter limiter = new FairShareLimiter(() -> 1_000_000);
 
     private final List<FairShareLimiter.Account> senders =
             Stream.generate(FairShareLimiter.Account::new).limit(3).toList();
@@ -55,4 +55,7 @@ class FairShareLimiterTest {
         window(500);
         assertEquals(List.of(100), window(500));
     }
+
+@Test
+void burstsAfterSilenceDoNotMultiplyTheRate() { assertEquals(List.of(100, 50, 34), window(500, 500, 500)); }
 }

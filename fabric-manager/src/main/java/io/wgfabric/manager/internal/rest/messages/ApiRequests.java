@@ -74,14 +74,15 @@ public final class ApiRequests {
     }
 
     /**
-     * A request to replace both the topology and the key rotation interval.
+     * A request to replace the topology, the key rotation interval and the relay rate.
      *
      * @param topology which nodes have direct tunnels to each other
      * @param rotateEverySeconds the age at which WireGuard keys are rotated; null to disable automatic rotation
+     * @param relayMbps the megabits per second that each relay forwards; 0 to forward no traffic. Default: 1000
      */
     public record MeshSettingsRequest(
             @TextOf(Topology.class) String topology,
-            @Nullable Long rotateEverySeconds) {}
+            @Nullable Long rotateEverySeconds, @Nullable Integer relayMbps) {}
 
     /**
      * A request to enable or disable WireGuard preshared keys (PSKs).

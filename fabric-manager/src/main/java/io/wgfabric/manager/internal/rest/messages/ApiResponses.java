@@ -22,16 +22,18 @@ public final class ApiResponses {
      *
      * @param topology which nodes have direct tunnels to each other
      * @param rotateEverySeconds the age at which keys are rotated automatically; absent if disabled
+     * @param relayMbps the megabits per second that each relay forwards; 0 if relays forward no traffic
      * @param hubs the names of the hubs
      * @param presharedKeys whether tunnels use PSKs
      * @param pendingRotations the number of active nodes whose keys predate the last change of the PSK setting
+     * @param etag the version of the topology, rotation interval and relay rate, for {@code If-Match}
      */
     public record MeshResponse(
             @TextOf(Topology.class) String topology,
-            @Nullable Long rotateEverySeconds,
+            @Nullable Long rotateEverySeconds, int relayMbps,
             List<NodeName> hubs,
             boolean presharedKeys,
-            long pendingRotations) {}
+            long pendingRotations, String etag) {}
 
     /**
      * One node's status reports on its tunnels that are not idle, in compact form.
