@@ -63,8 +63,8 @@ public record CommandRejection(Reason reason, Message detail) {
         /** An API account with this ID or name already exists. */
         OPERATOR_EXISTS(Category.CONFLICT),
         LAST_ADMIN(Category.CONFLICT),
-/** The object has changed since the caller read its entity tag. Read it again, and repeat the edit. */
-PRECONDITION_FAILED(Category.CONFLICT),
+        /** The object has changed since the caller read its entity tag. Read it again, and repeat the edit. */
+        PRECONDITION_FAILED(Category.CONFLICT),
         NOT_ALLOWED(Category.DENIED),
         TOO_MANY_REQUESTS(Category.UNAVAILABLE);
 

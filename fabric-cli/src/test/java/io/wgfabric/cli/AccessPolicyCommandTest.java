@@ -70,6 +70,21 @@ class AccessPolicyCommandTest extends ClusterTestBase {
     }
 
     @Test
+    void staleEditorCannotRestoreRemovedRule() throws IOException {
+        cluster.init("m1");
+        run(0, "policy", "set", writePolicy(POLICY));
+        String stale = run(0, "policy", "show");
+        run(0, "policy", "set", writePolicy("rules: []"));
+
+        assertTrue(run(1, "policy", "set", writePolicy(stale)).contains("is based on version 1"));
+        String current = run(0, "policy", "show");
+        assertFalse(current.contains("5432"));
+
+        run(0, "policy", "set", writePolicy(current));
+        run(0, "policy", "set", "--force", writePolicy(stale));
+    }
+
+    @Test
     void acceptsExampleFromPolicyReference() throws IOException {
         cluster.init("m1");
         String example =

@@ -87,7 +87,7 @@ class PolicyEditorBrowserTest extends BrowserTestBase {
         assertTexts("#dialog ins", "+ " + SSH_RULE);
         allowPort(8443);
         confirm("Apply");
-        assertThat(page.getByText("has just applied version 4")).isVisible();
+        assertThat(page.getByText("is now at version 4")).isVisible();
         button(page, "Discard changes").click();
         assertThat(editor()).hasValue(Pattern.compile("tcp/8443"));
     }

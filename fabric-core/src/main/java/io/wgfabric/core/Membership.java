@@ -76,15 +76,18 @@ public interface Membership {
      * @param tags at most {@value ClusterLimits#MAX_TAGS} tags, each of 1 to {@value ClusterLimits#MAX_TAG_LENGTH}
      *     printable ASCII characters without spaces
      */
-default CompletionStage<NodeSummary> setTags(Actor actor, RequestId request, NodeId node, Set<String> tags) { return setTags(actor, request, node, tags, null); }
+    default CompletionStage<NodeSummary> setTags(Actor actor, RequestId request, NodeId node, Set<String> tags) {
+        return setTags(actor, request, node, tags, null);
+    }
 
-/**
- * Replaces all tags of a node, unless another caller has made a change in the meantime.
- *
- * @param ifMatch the expected {@link #etag}; null for any. A mismatch is rejected with
- *     {@code PRECONDITION_FAILED}
- */
-CompletionStage<NodeSummary> setTags(Actor actor, RequestId request, NodeId node, Set<String> tags, @Nullable String ifMatch);
+    /**
+     * Replaces all tags of a node, unless another caller has made a change in the meantime.
+     *
+     * @param ifMatch the expected {@link #etag}; null for any. A mismatch is rejected with
+     *     {@code PRECONDITION_FAILED}
+     */
+    CompletionStage<NodeSummary> setTags(
+            Actor actor, RequestId request, NodeId node, Set<String> tags, @Nullable String ifMatch);
 
     /** Sets whether a node forwards traffic between other nodes. A hub needs a reachable endpoint. */
     CompletionStage<NodeSummary> setHub(Actor actor, RequestId request, NodeId node, boolean hub);
@@ -95,17 +98,24 @@ CompletionStage<NodeSummary> setTags(Actor actor, RequestId request, NodeId node
      * @param sameSite whether routes that overlap those of other nodes lead to the same site, so that this node can be
      *     their standby
      */
-default CompletionStage<NodeSummary> approveRoutes(
-            Actor actor, RequestId request, NodeId node, List<Prefix> routes, boolean sameSite) { return approveRoutes(actor, request, node, routes, sameSite, null); }
+    default CompletionStage<NodeSummary> approveRoutes(
+            Actor actor, RequestId request, NodeId node, List<Prefix> routes, boolean sameSite) {
+        return approveRoutes(actor, request, node, routes, sameSite, null);
+    }
 
-/**
- * Sets the approved routes of a node, unless another caller has made a change in the meantime.
- *
- * @param ifMatch the expected {@link #etag}; null for any. A mismatch is rejected with
- *     {@code PRECONDITION_FAILED}
- */
-CompletionStage<NodeSummary> approveRoutes(
-            Actor actor, RequestId request, NodeId node, List<Prefix> routes, boolean sameSite, @Nullable String ifMatch);
+    /**
+     * Sets the approved routes of a node, unless another caller has made a change in the meantime.
+     *
+     * @param ifMatch the expected {@link #etag}; null for any. A mismatch is rejected with
+     *     {@code PRECONDITION_FAILED}
+     */
+    CompletionStage<NodeSummary> approveRoutes(
+            Actor actor,
+            RequestId request,
+            NodeId node,
+            List<Prefix> routes,
+            boolean sameSite,
+            @Nullable String ifMatch);
 
     /**
      * Starts a rotation of a node's WireGuard keys. Rejected for a device, an inactive node and a node that is already
@@ -123,9 +133,9 @@ CompletionStage<NodeSummary> approveRoutes(
      */
     CompletionStage<Void> remove(Actor actor, RequestId request, NodeId node, String reason, boolean keepToken);
 
-/**
- * Returns the entity tag of a node, which changes with its tags and approved routes. Read it before the values that you
- * edit. Empty if there is no such node.
- */
-CompletionStage<Optional<String>> etag(NodeId node);
+    /**
+     * Returns the entity tag of a node, which changes with its tags and approved routes. Read it before the values that you
+     * edit. Empty if there is no such node.
+     */
+    CompletionStage<Optional<String>> etag(NodeId node);
 }

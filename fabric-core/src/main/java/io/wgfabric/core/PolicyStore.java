@@ -1,11 +1,11 @@
 package io.wgfabric.core;
 
-import org.jspecify.annotations.Nullable;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.security.Actor;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads and replaces the access policy, which decides which nodes may connect to each other. See {@link EmbeddedFabric}
@@ -22,31 +22,36 @@ public interface PolicyStore {
      *
      * @param mergeTenants true to confirm a change that connects tenants or removes the rules of a tenant
      */
-default CompletionStage<Integer> set(Actor actor, RequestId request, AccessPolicy policy, boolean mergeTenants) { return set(actor, request, policy, mergeTenants, null); }
+    default CompletionStage<Integer> set(Actor actor, RequestId request, AccessPolicy policy, boolean mergeTenants) {
+        return set(actor, request, policy, mergeTenants, null);
+    }
 
-/**
- * Replaces the policy, unless another caller has made a change in the meantime.
- *
- * @param ifMatch the expected {@link #etag}; null for any. A mismatch is rejected with
- *     {@code PRECONDITION_FAILED}
- */
-CompletionStage<Integer> set(Actor actor, RequestId request, AccessPolicy policy, boolean mergeTenants, @Nullable String ifMatch);
+    /**
+     * Replaces the policy, unless another caller has made a change in the meantime.
+     *
+     * @param ifMatch the expected {@link #etag}; null for any. A mismatch is rejected with
+     *     {@code PRECONDITION_FAILED}
+     */
+    CompletionStage<Integer> set(
+            Actor actor, RequestId request, AccessPolicy policy, boolean mergeTenants, @Nullable String ifMatch);
 
     /**
      * Removes the policy, which allows all traffic between nodes. Returns the new version number.
      *
      * @param mergeTenants true to confirm the change in a cluster with tenants
      */
-default CompletionStage<Integer> remove(Actor actor, RequestId request, boolean mergeTenants) { return remove(actor, request, mergeTenants, null); }
+    default CompletionStage<Integer> remove(Actor actor, RequestId request, boolean mergeTenants) {
+        return remove(actor, request, mergeTenants, null);
+    }
 
-/**
- * Removes the policy, unless another caller has made a change in the meantime.
- *
- * @param ifMatch the expected {@link #etag}; null for any. A mismatch is rejected with
- *     {@code PRECONDITION_FAILED}
- */
-CompletionStage<Integer> remove(Actor actor, RequestId request, boolean mergeTenants, @Nullable String ifMatch);
+    /**
+     * Removes the policy, unless another caller has made a change in the meantime.
+     *
+     * @param ifMatch the expected {@link #etag}; null for any. A mismatch is rejected with
+     *     {@code PRECONDITION_FAILED}
+     */
+    CompletionStage<Integer> remove(Actor actor, RequestId request, boolean mergeTenants, @Nullable String ifMatch);
 
-/** Returns the entity tag of the policy, which changes with each version. Read it before the policy that you edit. */
-CompletionStage<String> etag();
+    /** Returns the entity tag of the policy, which changes with each version. Read it before the policy that you edit. */
+    CompletionStage<String> etag();
 }

@@ -200,7 +200,10 @@ public final class Agent implements AgentLauncher.RunningAgent {
     /** Returns what local commands cannot observe from outside. Does not block. */
     public AgentState state() {
         return new AgentState(
-                receiver.quarantineReason(), reporter.filterStatus().warning(), reporter.reconcileError(), paths.lastReport());
+                receiver.quarantineReason(),
+                reporter.filterStatus().warning(),
+                reporter.reconcileError(),
+                paths.lastReport());
     }
 
     /** Returns whether a manager currently streams netmap updates to this node. */

@@ -11,7 +11,10 @@ import org.jspecify.annotations.Nullable;
  * @param reconcileError why the netmap is not completely applied and stored; null if it is
  */
 public record AgentState(
-        @Nullable String quarantineReason, @Nullable String filterWarning, @Nullable String reconcileError, PathReport paths) {
+        @Nullable String quarantineReason,
+        @Nullable String filterWarning,
+        @Nullable String reconcileError,
+        PathReport paths) {
     /** Stands in for the state of an agent that is stopped or does not respond. */
     public static final AgentState UNKNOWN = new AgentState(null, null, null, PathReport.INITIAL);
 }

@@ -14,6 +14,7 @@ import io.wgfabric.agent.internal.host.PortSharing;
 import io.wgfabric.agent.internal.system.AgentClock;
 import io.wgfabric.agent.internal.system.ReconcileScheduler;
 import io.wgfabric.agent.internal.wireguard.FakeWireGuardBackend;
+import io.wgfabric.agent.internal.wireguard.InterfaceCounters;
 import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.internal.wireguard.RouteConfig;
 import io.wgfabric.agent.internal.wireguard.WireGuardBackend;
@@ -25,7 +26,9 @@ import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.crypto.Certificates;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
@@ -45,13 +48,20 @@ import java.security.KeyPair;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.locks.Condition;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Drives the agent's reconcile loop on the test thread, with a fake clock, WireGuard backend and host. */
 class ReconcileLoopTest {
@@ -66,11 +76,28 @@ class ReconcileLoopTest {
     private final List<Member> members = new ArrayList<>();
     private final List<String> effects = new ArrayList<>();
     private Duration elapsed = Duration.ZERO;
-    private boolean tunnelFails;
+    private @Nullable Step failing;
+    private @Nullable List<AccessRule> rules;
+    private @Nullable List<AccessRule> enforcedRules;
+    private int revision = 1;
     private String portSharingError = "";
     private PacketFilterStatus filterStatus = PacketFilterStatus.ACTIVE;
     private LocalNodeStore store;
     private Agent agent;
+
+    /** The calls of a reconcile pass to WireGuard and the host. */
+    private enum Step {
+        READ_COUNTERS,
+        READ_WIREGUARD,
+        OBSERVE_HOST,
+        PACKET_FILTER,
+        SHARE_PORTS,
+        CHANGE_PEERS,
+        ADD_PEER,
+        LEAK_GUARD,
+        ROUTES,
+        FORWARDING_AND_DNS
+    }
 
     @BeforeEach
     void join(@TempDir Path directory) throws IOException {
@@ -113,14 +140,16 @@ class ReconcileLoopTest {
 
     @Test
     void failedApplyKeepsLeakGuardAndIsRetried() throws InterruptedException {
-        tunnelFails = true;
-        assertEquals(List.of("packet filter", "leak guard", "routes", "tunnel", "leak guard", "routes"), runPass());
+        failing = Step.CHANGE_PEERS;
+        assertEquals(
+                List.of("packet filter", "leak guard", "routes", "tunnel", "leak guard", "routes", "packet filter"),
+                runPass());
         assertEquals(ReconcileScheduler.RETRY_DELAY, elapsed);
         assertFalse(wireGuard.read().main().exists());
         assertEquals(Revision.ZERO, agent.convergedRevision());
         assertEquals("injected failure", agent.loop().trafficProblem());
 
-        tunnelFails = false;
+        failing = null;
         assertEquals(FIRST_PASS, runPass());
         runPass();
         assertEquals(new Revision(2), agent.convergedRevision());
@@ -162,6 +191,78 @@ class ReconcileLoopTest {
         assertEquals(before, wireGuard.read());
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void revokesAccessWhicheverStepFails(Step step) throws IOException, InterruptedException {
+        addPeer();
+        addPeer();
+        converge();
+        PublicKey unchanged = members.get(1).keys().main();
+        PublicKey rotated = members.set(2, member(3, WireGuardKeys.generate().publicKeys()))
+                .keys()
+                .main();
+        PublicKey removed = members.remove(3).keys().main();
+        assertEquals(Set.of(unchanged, rotated, removed), peerKeys());
+        rules = List.of();
+        publish();
+        failing = step;
+
+        agent.loop().requestFullPass();
+        agent.loop().reconcile();
+
+        if (EnumSet.of(Step.READ_WIREGUARD, Step.PACKET_FILTER, Step.CHANGE_PEERS)
+                .contains(step)) {
+            assertFalse(wireGuard.read().main().exists());
+        } else {
+            assertEquals(List.of(), enforcedRules);
+            assertEquals(
+                    List.of(unchanged),
+                    Stream.of(unchanged, rotated, removed)
+                            .filter(peerKeys()::contains)
+                            .toList());
+        }
+        assertEquals("injected failure", agent.state().reconcileError());
+
+        failing = null;
+        converge();
+        assertEquals(Set.of(unchanged, members.get(2).keys().main()), peerKeys());
+        assertNull(agent.state().reconcileError());
+    }
+
+    @Test
+    void failureKeepsTunnelUpIfNothingIsRevoked() throws IOException, InterruptedException {
+        converge();
+        addPeer();
+        failing = Step.PACKET_FILTER;
+        runPass();
+        assertEquals(1, peerKeys().size());
+    }
+
+    @Test
+    void failedPassRemovesRouteThatNetmapDoesNotGrant() throws IOException, InterruptedException {
+        converge();
+        Member peer = members.get(1);
+        Set<Prefix> withRoute = Set.of(peer.prefixes().get(0), Prefix.parse("10.1.0.0/16"));
+        wireGuard.apply(List.of(new WireGuardChange.ReplaceAllowedIps(
+                ObservedWireGuardState.MAIN, peer.keys().main(), withRoute)));
+        rules = List.of();
+        publish();
+        failing = Step.SHARE_PORTS;
+
+        agent.loop().requestFullPass();
+        runPass();
+
+        assertEquals(
+                peer.prefixes(),
+                wireGuard.read().main().peers().values().stream()
+                        .flatMap(entry -> entry.allowedIps().stream())
+                        .toList());
+    }
+
+    private Set<PublicKey> peerKeys() {
+        return wireGuard.read().main().peers().keySet();
+    }
+
     /** Runs one reconcile pass and returns its effects on WireGuard and the host, in order. */
     private List<String> runPass() throws InterruptedException {
         effects.clear();
@@ -179,8 +280,26 @@ class ReconcileLoopTest {
     /** Gives the agent a signed netmap with one more peer. */
     private void addPeer() throws IOException {
         members.add(member(members.size() + 1, WireGuardKeys.generate().publicKeys()));
+        publish();
+    }
+
+    private void publish() throws IOException {
         List<Prefix> pools = List.of(Prefix.parse("198.18.0.0/24"));
-        Netmap netmap = new Netmap(CLUSTER, 1, new Revision(members.size()), 1420, pools, members);
+        Netmap netmap = new Netmap(
+                CLUSTER,
+                1,
+                new Revision(++revision),
+                1420,
+                pools,
+                members,
+                1,
+                null,
+                null,
+                null,
+                rules,
+                null,
+                null,
+                null);
         KeyPair key = KeyPairs.generateEd25519();
         NetmapSigner signer = new NetmapSigner(
                 key.getPrivate(), ca.issueNetmapSigner(CLUSTER, 1, key.getPublic(), START), ca.certificate());
@@ -218,8 +337,21 @@ class ReconcileLoopTest {
 
     /** A fake WireGuard backend and host. Records the changes to both in one list. */
     private final class FakeSystem implements WireGuardBackend, HostNetwork {
+        private void run(Step step) {
+            if (step == failing) {
+                throw new NetworkConfigException("injected failure");
+            }
+        }
+
+        @Override
+        public Optional<InterfaceCounters> counters() {
+            run(Step.READ_COUNTERS);
+            return Optional.empty();
+        }
+
         @Override
         public ObservedWireGuardState read() {
+            run(Step.READ_WIREGUARD);
             return wireGuard.read();
         }
 
@@ -228,8 +360,9 @@ class ReconcileLoopTest {
             if (!changes.isEmpty()) {
                 effects.add("tunnel");
             }
-            if (tunnelFails) {
-                throw new NetworkConfigException("injected failure");
+            run(Step.CHANGE_PEERS);
+            if (changes.stream().anyMatch(WireGuardChange.AddPeer.class::isInstance)) {
+                run(Step.ADD_PEER);
             }
             wireGuard.apply(changes);
         }
@@ -237,10 +370,13 @@ class ReconcileLoopTest {
         @Override
         public void applyRouting(RouteConfig config) {
             effects.add("routes");
+            run(Step.ROUTES);
         }
 
         @Override
-        public void observe() {}
+        public void observe() {
+            run(Step.OBSERVE_HOST);
+        }
 
         @Override
         public Map<DropReason, Long> droppedPackets() {
@@ -250,6 +386,8 @@ class ReconcileLoopTest {
         @Override
         public PacketFilterStatus applyPacketFilter(Netmap netmap, Member self) {
             effects.add("packet filter");
+            run(Step.PACKET_FILTER);
+            enforcedRules = netmap.rules();
             return filterStatus;
         }
 
@@ -265,17 +403,20 @@ class ReconcileLoopTest {
 
         @Override
         public String sharePorts(Map<Integer, Integer> ports) {
+            run(Step.SHARE_PORTS);
             return portSharingError;
         }
 
         @Override
         public void applyLeakGuard(RouteConfig config) {
             effects.add("leak guard");
+            run(Step.LEAK_GUARD);
         }
 
         @Override
         public void reconcile(Netmap netmap, Member self, boolean hostInterfaces) {
             effects.add("forwarding");
+            run(Step.FORWARDING_AND_DNS);
         }
 
         @Override
@@ -286,6 +427,7 @@ class ReconcileLoopTest {
         @Override
         public void tearDown() {
             effects.add("tear down");
+            wireGuard.tearDown();
         }
 
         @Override

@@ -48,8 +48,9 @@ public enum MessageCode {
     POLICY_TEST_EMPTY("test %s checks nothing; list ports under 'allow' or 'deny', and do not use an empty group"),
     POLICY_MERGE_CONFIRMED("%s; confirmed that tenants may be merged"),
     POLICY_ABSENT("no policy: all traffic is allowed"),
-    POLICY_CHANGED("the policy has changed since you read it, and is now at version %s; review that version and try again"),
-POLICY_SET("version %s, %s"),
+    POLICY_CHANGED(
+            "the policy has changed since you read it, and is now at version %s; review that version and try again"),
+    POLICY_SET("version %s, %s"),
     POLICY_RULE_COUNT("%s rules"),
 
     // Addresses
@@ -175,7 +176,7 @@ POLICY_SET("version %s, %s"),
 
     // Nodes
     NODE_SETTINGS_CHANGED("the tags or routes of node %s have changed since you read them; check them and try again"),
-NODE_JOINED("name %s, role %s, addresses %s%s%s"),
+    NODE_JOINED("name %s, role %s, addresses %s%s%s"),
     SUFFIX_PENDING_APPROVAL(", pending approval"),
     JOINED("joined"),
     PENDING_WITH_PROTECTED_NAME("pending approval; a policy, reservation or DNS record refers to its name"),
@@ -315,7 +316,7 @@ NODE_JOINED("name %s, role %s, addresses %s%s%s"),
             "the mesh topology cannot isolate tenants; remove the 'tenant:' rules from the access policy first"),
     ROTATION_ON_DEMAND("on demand"),
     MESH_SETTINGS_CHANGED("the mesh settings have changed since you read them; check them and try again"),
-MESH_SETTINGS_SET("topology %s, keys rotated %s, relay rate %s Mbit/s"),
+    MESH_SETTINGS_SET("topology %s, keys rotated %s, relay rate %s Mbit/s"),
     HUB_LACKS_ENDPOINT("node %s cannot be a hub because it advertises no endpoint"),
     HUB_LACKS_CONSENT(
             "node %s does not advertise itself as a hub; run 'fabric peer advertise-routes hub' on that node"),

@@ -1,10 +1,5 @@
 package io.wgfabric.cli.admin;
 
-import java.util.regex.Pattern;
-import java.nio.charset.StandardCharsets;
-import java.util.regex.Matcher;
-import io.wgfabric.manager.client.FabricClientException;
-import java.net.HttpURLConnection;
 import static io.wgfabric.cli.output.CountFormat.pluralize;
 
 import io.wgfabric.api.policy.AccessPolicy;
@@ -15,6 +10,7 @@ import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.InputFile;
 import io.wgfabric.cli.support.InputFileOption;
 import io.wgfabric.cli.support.LazySubcommands;
+import io.wgfabric.manager.client.FabricClientException;
 import io.wgfabric.manager.client.ManagerResponse;
 import io.wgfabric.manager.client.model.PolicyImpact;
 import io.wgfabric.manager.client.model.PolicyResponse;
@@ -23,9 +19,13 @@ import io.wgfabric.manager.client.model.UnfilteredNode;
 import io.wgfabric.manager.internal.client.RestFabricClient;
 import io.wgfabric.manager.internal.rest.routing.StrictYamlParser;
 import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -55,9 +55,10 @@ public final class AccessPolicyCommand {
     private static final String FILE_FORMAT = "The file is YAML or JSON. See docs/reference/policy.md.";
 
     /** The comment with which {@code policy show} starts its output. */
-private static final Pattern VERSION_COMMENT = Pattern.compile("^# version ([0-9]{1,9}), set by ", Pattern.MULTILINE);
+    private static final Pattern VERSION_COMMENT =
+            Pattern.compile("^# version ([0-9]{1,9}), set by ", Pattern.MULTILINE);
 
-private static AccessPolicy parse(InputFile file, byte[] content) {
+    private static AccessPolicy parse(InputFile file, byte[] content) {
         JsonNode tree = StrictYamlParser.parse(content, file.toString(), "rules");
         AccessPolicy policy = YamlCodec.convert(tree, AccessPolicy.class, file.toString());
         policy.inputError().ifPresent(error -> {
@@ -73,10 +74,8 @@ private static AccessPolicy parse(InputFile file, byte[] content) {
                 description = "Confirm a change that connects tenants or removes the rules of a tenant.")
         boolean mergeTenants;
 
-@Mixin
-RolloutOption rollout = new RolloutOption();
-
-
+        @Mixin
+        RolloutOption rollout = new RolloutOption();
     }
 
     @Command(
@@ -90,24 +89,33 @@ RolloutOption rollout = new RolloutOption();
         @Mixin
         private InputFileOption input = new InputFileOption();
 
-        @Option(names = "--force", description = "Apply a file from 'fabric policy show' although the policy has changed since then.")
-private boolean force;
+        @Option(
+                names = "--force",
+                description = "Apply a file from 'fabric policy show' although the policy has changed since then.")
+        private boolean force;
 
-private ManagerResponse<PolicyImpact> apply() throws IOException {
-byte[] content = input.file().read(MAX_BYTES);
-AccessPolicy policy = parse(input.file(), content);
-Matcher comment = VERSION_COMMENT.matcher(new String(content, StandardCharsets.UTF_8));
-String version = !force && comment.find() ? comment.group(1) : null;
-try { return client.api().setPolicy(policy, mergeTenants, version); } catch (FabricClientException e) {
-if (e.status() == HttpURLConnection.HTTP_PRECON_FAILED) {
-throw new IOException(input.file() + " is based on version " + version + " of the policy, which is no longer" + " the active one; edit the output of 'fabric policy show' again, or use --force", e);
-}
-throw e;
-}
-}
+        private ManagerResponse<PolicyImpact> apply() throws IOException {
+            byte[] content = input.file().read(MAX_BYTES);
+            AccessPolicy policy = parse(input.file(), content);
+            Matcher comment = VERSION_COMMENT.matcher(new String(content, StandardCharsets.UTF_8));
+            String version = !force && comment.find() ? comment.group(1) : null;
+            try {
+                return client.api().setPolicy(policy, mergeTenants, version);
+            } catch (FabricClientException e) {
+                if (e.status() == HttpURLConnection.HTTP_PRECON_FAILED) {
+                    throw new IOException(
+                            input.file() + " is based on version " + version + " of the policy, which is no longer"
+                                    + " the active one; edit the output of 'fabric policy show' again, or use --force",
+                            e);
+                }
+                throw e;
+            }
+        }
 
-@Override protected void run() throws IOException { printer.print(apply(),
-                    effect -> "Applied the policy: " + formatSummary(effect)); rollout.report(client.api(), printer);
+        @Override
+        protected void run() throws IOException {
+            printer.print(apply(), effect -> "Applied the policy: " + formatSummary(effect));
+            rollout.report(client.api(), printer);
         }
     }
 
@@ -248,10 +256,16 @@ throw e;
                         "policy version " + target + " not found; see 'fabric policy history'");
             }
             // The policy is sent back as received, because an unknown field could restrict access.
-            JsonNode policy = history.json().path(versions.indexOf(target)).path("policy"); String etag = Integer.toString(newest); printer.print(policy.isMissingNode() ? api.removePolicy(mergeTenants, etag) : api.setPolicyJson(policy, mergeTenants, etag),
+            JsonNode policy = history.json().path(versions.indexOf(target)).path("policy");
+            String etag = Integer.toString(newest);
+            printer.print(
+                    policy.isMissingNode()
+                            ? api.removePolicy(mergeTenants, etag)
+                            : api.setPolicyJson(policy, mergeTenants, etag),
                     effect -> policy.isMissingNode()
                             ? "Removed the policy: all traffic between nodes is allowed.\n" + formatImpact(effect)
-                            : "Restored policy version " + target + ": " + formatSummary(effect)); rollout.report(client.api(), printer);
+                            : "Restored policy version " + target + ": " + formatSummary(effect));
+            rollout.report(client.api(), printer);
         }
     }
 }

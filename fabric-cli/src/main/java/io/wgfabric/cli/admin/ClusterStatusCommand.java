@@ -44,7 +44,7 @@ public final class ClusterStatusCommand extends AbstractApiCommand {
         appendField(out, "Feature level", status.featureLevel() + upgradeHint(managers));
         appendField(out, "Epoch", status.epoch());
         appendField(out, "Sealing key", "generation " + status.sealingGeneration());
-        if ( status.time().warning() != null) {
+        if (status.time().warning() != null) {
             appendField(out, "Time", status.time().warning());
         }
         String digestRevision = status.digestRevision() == null ? "" : " at revision " + status.digestRevision();

@@ -30,7 +30,7 @@ public final class ClusterTimeCommand {
             ManagerResponse<StatusResponse> response = client.api().getStatus();
             StatusResponse status = response.value();
             ClusterTimeInfo time = status.time();
-            
+
             String text = "Cluster   " + time.stateTime() + "\nManagers  " + TableCellFormatter.text(time.clusterTime())
                     + "\nOffset    " + TableCellFormatter.text(time.offsetMillis()) + " ms on "
                     + status.manager().name() + '\n'

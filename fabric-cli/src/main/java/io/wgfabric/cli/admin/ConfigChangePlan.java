@@ -20,7 +20,6 @@ import io.wgfabric.cli.admin.DeclarativeClusterConfig.TokenConfig;
 import io.wgfabric.cli.output.YamlCodec;
 import io.wgfabric.manager.client.model.NodeInfo;
 import io.wgfabric.manager.internal.client.RestFabricClient;
-import io.wgfabric.manager.internal.rest.messages.ApiRequests;
 import io.wgfabric.manager.internal.rest.messages.ApiRequests.IdentityProviderSettings;
 import io.wgfabric.protocol.internal.codec.Json;
 import java.util.ArrayList;
@@ -215,7 +214,11 @@ final class ConfigChangePlan {
         if (!desired.toRequest().equals(live.mesh.toRequest())) {
             addRequest(
                     "~ mesh: topology " + desired.topology() + ", keys rotated "
-                            + (desired.rotateEvery() == null ? "on demand" : "every " + desired.rotateEvery()) + (Objects.equals(desired.relayRate(), live.mesh.relayRate()) ? "" : ", relay rate " + Objects.requireNonNullElse(desired.relayRate(), "default")), api -> api.setMesh(desired.toRequest(), null));
+                            + (desired.rotateEvery() == null ? "on demand" : "every " + desired.rotateEvery())
+                            + (Objects.equals(desired.relayRate(), live.mesh.relayRate())
+                                    ? ""
+                                    : ", relay rate " + Objects.requireNonNullElse(desired.relayRate(), "default")),
+                    api -> api.setMesh(desired.toRequest(), null));
         }
         if (!Objects.equals(desired.presharedKeys(), live.mesh.presharedKeys())) {
             boolean enabled = desired.presharedKeys() != null;

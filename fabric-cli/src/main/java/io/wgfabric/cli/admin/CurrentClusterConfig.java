@@ -78,7 +78,11 @@ final class CurrentClusterConfig {
             }
         }
         MeshResponse settings = client.getMesh().value();
-        mesh = new MeshConfig(settings.topology(), duration(settings.rotateEverySeconds()), RelayRateFormat.format(settings.relayMbps()), settings.presharedKeys());
+        mesh = new MeshConfig(
+                settings.topology(),
+                duration(settings.rotateEverySeconds()),
+                RelayRateFormat.format(settings.relayMbps()),
+                settings.presharedKeys());
         dns = dnsConfig(client.getDns().value());
         client.listTokens().value().stream()
                 .filter(token -> token.state().equals("valid"))

@@ -98,8 +98,13 @@ public final class MeshSettingsCommand {
                 description = "Interval for automatic WireGuard key rotation, e.g. 12h or 30d, or 'never'.")
         private @Nullable Duration rotateEvery;
 
-@Option(names = "--relay-rate", paramLabel = "RATE", converter = RelayRateFormat.class, description = "Bandwidth that each manager's relay divides among the nodes, e.g. 50mbit or 2gbit." + " With 'off', nodes without a direct path cannot connect. Initially 1gbit.")
-private @Nullable Integer relayMbps;
+        @Option(
+                names = "--relay-rate",
+                paramLabel = "RATE",
+                converter = RelayRateFormat.class,
+                description = "Bandwidth that each manager's relay divides among the nodes, e.g. 50mbit or 2gbit."
+                        + " With 'off', nodes without a direct path cannot connect. Initially 1gbit.")
+        private @Nullable Integer relayMbps;
 
         @Option(
                 names = "--pre-shared-keys",
@@ -125,7 +130,12 @@ private @Nullable Integer relayMbps;
             long seconds = rotateEvery == null
                     ? Objects.requireNonNullElse(current.rotateEverySeconds(), 0L)
                     : rotateEvery.toSeconds();
-            return api.setMesh(new ApiRequests.MeshSettingsRequest(newTopology, seconds > 0 ? seconds : null, Objects.requireNonNullElse(relayMbps, current.relayMbps())), current.etag());
+            return api.setMesh(
+                    new ApiRequests.MeshSettingsRequest(
+                            newTopology,
+                            seconds > 0 ? seconds : null,
+                            Objects.requireNonNullElse(relayMbps, current.relayMbps())),
+                    current.etag());
         }
     }
 
@@ -135,7 +145,8 @@ private @Nullable Integer relayMbps;
         return "Topology      " + mesh.topology() + "\nHubs          " + TableCellFormatter.join(mesh.hubs())
                 + "\nKey rotation  "
                 + (seconds == null ? "on demand" : "every " + TimeFormat.formatDuration(Duration.ofSeconds(seconds)))
-                + "\nRelay rate    " + RelayRateFormat.format(mesh.relayMbps()) + "\nPSKs          " + (mesh.presharedKeys() ? "on" : "off")
+                + "\nRelay rate    " + RelayRateFormat.format(mesh.relayMbps()) + "\nPSKs          "
+                + (mesh.presharedKeys() ? "on" : "off")
                 + (pendingNodes == 0 ? "" : ", " + pluralize(pendingNodes, "node") + " pending key rotation") + '\n';
     }
 }

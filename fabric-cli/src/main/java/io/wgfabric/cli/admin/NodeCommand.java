@@ -176,10 +176,8 @@ public final class NodeCommand {
                 description = "Quarantine duration, e.g. 15m or 7d. Default: until 'fabric node release'.")
         private @Nullable Duration duration;
 
-@Mixin
-private RolloutOption rollout = new RolloutOption();
-
-
+        @Mixin
+        private RolloutOption rollout = new RolloutOption();
 
         @Override
         protected void run() throws IOException {
@@ -187,7 +185,9 @@ private RolloutOption rollout = new RolloutOption();
                 String until = duration == null
                         ? ""
                         : " until " + Objects.toString(row.lifecycle().statusUntil(), "");
-                return "Quarantined node " + row.name() + until + ": " + reason + "\n"; }); rollout.report(client.api(), printer);
+                return "Quarantined node " + row.name() + until + ": " + reason + "\n";
+            });
+            rollout.report(client.api(), printer);
         }
     }
 
@@ -444,17 +444,16 @@ private RolloutOption rollout = new RolloutOption();
         @Mixin
         private ConfirmationPrompt confirmation = new ConfirmationPrompt();
 
-@Mixin
-private RolloutOption rollout = new RolloutOption();
-
-
+        @Mixin
+        private RolloutOption rollout = new RolloutOption();
 
         @Override
         protected void run() throws IOException {
             confirmation.require("Permanently remove node " + node + "?");
             printer.print(
                     client.api().removeNode(node, reason, keepToken).json(),
-                    () -> "Removed node " + node + (keepToken ? ".\n" : " and revoked its join token.\n")); rollout.report(client.api(), printer);
+                    () -> "Removed node " + node + (keepToken ? ".\n" : " and revoked its join token.\n"));
+            rollout.report(client.api(), printer);
         }
     }
 
@@ -520,12 +519,14 @@ private RolloutOption rollout = new RolloutOption();
     }
 
     private static Object statusCell(NodeInfo node) {
-String status = node.lifecycle().status();
-HeartbeatInfo heartbeat = node.heartbeat();
-return status.equals("online") && heartbeat != null && heartbeat.reconcileError() != null ? AnsiColor.YELLOW.of("online,degraded") : colorStatus(status);
-}
+        String status = node.lifecycle().status();
+        HeartbeatInfo heartbeat = node.heartbeat();
+        return status.equals("online") && heartbeat != null && heartbeat.reconcileError() != null
+                ? AnsiColor.YELLOW.of("online,degraded")
+                : colorStatus(status);
+    }
 
-static Object colorStatus(String status) {
+    static Object colorStatus(String status) {
         return switch (status) {
             case "online" -> AnsiColor.GREEN.of(status);
             case "suspect", "pending" -> AnsiColor.YELLOW.of(status);

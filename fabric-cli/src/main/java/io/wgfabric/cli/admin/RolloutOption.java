@@ -1,51 +1,63 @@
 package io.wgfabric.cli.admin;
 
-import io.wgfabric.protocol.internal.Timing;
-import io.wgfabric.protocol.internal.client.ControlPlaneClient;
-import io.wgfabric.manager.internal.client.RestFabricClient;
+import static io.wgfabric.cli.output.CountFormat.pluralize;
+
 import io.wgfabric.cli.output.OutputPrinter;
 import io.wgfabric.manager.client.FabricClientException;
-import java.util.Objects;
-import java.time.Duration;
-import static io.wgfabric.cli.output.CountFormat.pluralize;
-import picocli.CommandLine.Option;
+import io.wgfabric.manager.internal.client.RestFabricClient;
 import io.wgfabric.manager.internal.rest.messages.ApiResponses.RolloutResponse;
+import io.wgfabric.protocol.internal.Timing;
+import io.wgfabric.protocol.internal.client.ControlPlaneClient;
+import java.time.Duration;
+import java.util.Objects;
+import picocli.CommandLine.Option;
+
 /** Waits until the online nodes have applied a change that revokes access, and names those that have not. */
 final class RolloutOption {
-/** The nodes of a large cluster confirm a change with their second heartbeat, which the managers then share. */
-private static final Duration TIMEOUT = Timing.DEFAULT.heartbeatInterval().multipliedBy(3);
+    /** The nodes of a large cluster confirm a change with their second heartbeat, which the managers then share. */
+    private static final Duration TIMEOUT = Timing.DEFAULT.heartbeatInterval().multipliedBy(3);
 
-private static final Duration PROGRESS_DELAY = Duration.ofSeconds(2);
+    private static final Duration PROGRESS_DELAY = Duration.ofSeconds(2);
 
-@Option(names = "--no-wait", description = "Return once the change is committed. Default: wait up to 15s for the online nodes to apply it," + " and name those that have not.")
-private boolean noWait;
+    @Option(
+            names = "--no-wait",
+            description =
+                    "Return once the change is committed. Default: wait up to 15s for the online nodes to apply it,"
+                            + " and name those that have not.")
+    private boolean noWait;
 
-/** Prints warnings to standard error. It never fails, because the change has been committed. */
-void report(RestFabricClient api, OutputPrinter printer) {
-if (noWait) { return; }
-try {
-RolloutResponse rollout = await(api, printer);
-if (rollout.pendingCount() > 0) {
-printer.progress("Warning: the change is not confirmed by " + pluralize(rollout.pendingCount(), "online node") + ":");
-rollout.pending().forEach(node -> printer.progress("  " + node.name() + ": " + Objects.requireNonNullElse(node.error(), "no response yet; run 'fabric doctor' on it")));
-}
-} catch (FabricClientException e) {
-printer.progress("Warning: cannot check which nodes have applied the change: " + e.getMessage());
-}
-}
+    /** Prints warnings to standard error. It never fails, because the change has been committed. */
+    void report(RestFabricClient api, OutputPrinter printer) {
+        if (noWait) {
+            return;
+        }
+        try {
+            RolloutResponse rollout = await(api, printer);
+            if (rollout.pendingCount() > 0) {
+                printer.progress("Warning: the change is not confirmed by "
+                        + pluralize(rollout.pendingCount(), "online node") + ":");
+                rollout.pending()
+                        .forEach(node -> printer.progress("  " + node.name() + ": "
+                                + Objects.requireNonNullElse(
+                                        node.error(), "no response yet; run 'fabric doctor' on it")));
+            }
+        } catch (FabricClientException e) {
+            printer.progress("Warning: cannot check which nodes have applied the change: " + e.getMessage());
+        }
+    }
 
-private static RolloutResponse await(RestFabricClient api, OutputPrinter printer) {
-long start = System.nanoTime();
-boolean showProgress = System.console() != null;
-RolloutResponse rollout = api.getRollout(null).value();
-while (rollout.pendingCount() > 0 && System.nanoTime() - start < TIMEOUT.toNanos()) {
-if (showProgress && System.nanoTime() - start > PROGRESS_DELAY.toNanos()) {
-printer.note("Waiting for " + pluralize(rollout.pendingCount(), "node") + " to apply the change...");
-showProgress = false;
-}
-ControlPlaneClient.sleepBeforeRetry();
-rollout = api.getRollout(rollout.revision()).value();
-}
-return rollout;
-}
+    private static RolloutResponse await(RestFabricClient api, OutputPrinter printer) {
+        long start = System.nanoTime();
+        boolean showProgress = System.console() != null;
+        RolloutResponse rollout = api.getRollout(null).value();
+        while (rollout.pendingCount() > 0 && System.nanoTime() - start < TIMEOUT.toNanos()) {
+            if (showProgress && System.nanoTime() - start > PROGRESS_DELAY.toNanos()) {
+                printer.note("Waiting for " + pluralize(rollout.pendingCount(), "node") + " to apply the change...");
+                showProgress = false;
+            }
+            ControlPlaneClient.sleepBeforeRetry();
+            rollout = api.getRollout(rollout.revision()).value();
+        }
+        return rollout;
+    }
 }

@@ -199,7 +199,11 @@ final class Doctor {
                 add(checkUserspaceAgent(new AgentApiClient(node), installation.startCommand()));
             }
             AgentState agent = new AgentApiClient(node).state();
-Optional.ofNullable(agent.reconcileError()).ifPresent(error -> add(DiagnosticResult.failed("agent", "cannot apply its configuration: " + error, "remove the cause; the agent keeps retrying")));
+            Optional.ofNullable(agent.reconcileError())
+                    .ifPresent(error -> add(DiagnosticResult.failed(
+                            "agent",
+                            "cannot apply its configuration: " + error,
+                            "remove the cause; the agent keeps retrying")));
             // The agent of a quarantined node deletes its interfaces on purpose.
             if (identity.interfaceName() != null
                     && node.netmapFile().read().isPresent()

@@ -104,29 +104,34 @@ public interface FabricClient {
     ManagerResponse<NodeInfo> renameNode(String node, NodeName name);
 
     /** Replaces all tags of a node. */
-default ManagerResponse<NodeInfo> setTags(String node, Set<String> tags) { return setTags(node, tags, null); }
+    default ManagerResponse<NodeInfo> setTags(String node, Set<String> tags) {
+        return setTags(node, tags, null);
+    }
 
-/**
- * Replaces all tags of a node, unless another caller has made a change in the meantime.
- *
- * @param ifMatch the expected {@link NodeInfo#etag}; null for any. A mismatch is rejected with
- *     {@code precondition-failed}
- */
-ManagerResponse<NodeInfo> setTags(String node, Set<String> tags, @Nullable String ifMatch);
+    /**
+     * Replaces all tags of a node, unless another caller has made a change in the meantime.
+     *
+     * @param ifMatch the expected {@link NodeInfo#etag}; null for any. A mismatch is rejected with
+     *     {@code precondition-failed}
+     */
+    ManagerResponse<NodeInfo> setTags(String node, Set<String> tags, @Nullable String ifMatch);
 
     /** Sets whether a node is a hub, which forwards traffic between nodes that have no tunnel to each other. */
     ManagerResponse<NodeInfo> setHub(String node, boolean hub);
 
     /** Replaces a node's approved routes. With {@code sameSite}, it is a standby for other routers of the subnets. */
-default ManagerResponse<NodeInfo> approveRoutes(String node, List<Prefix> routes, boolean sameSite) { return approveRoutes(node, routes, sameSite, null); }
+    default ManagerResponse<NodeInfo> approveRoutes(String node, List<Prefix> routes, boolean sameSite) {
+        return approveRoutes(node, routes, sameSite, null);
+    }
 
-/**
- * Sets the approved routes of a node, unless another caller has made a change in the meantime.
- *
- * @param ifMatch the expected {@link NodeInfo#etag}; null for any. A mismatch is rejected with
- *     {@code precondition-failed}
- */
-ManagerResponse<NodeInfo> approveRoutes(String node, List<Prefix> routes, boolean sameSite, @Nullable String ifMatch);
+    /**
+     * Sets the approved routes of a node, unless another caller has made a change in the meantime.
+     *
+     * @param ifMatch the expected {@link NodeInfo#etag}; null for any. A mismatch is rejected with
+     *     {@code precondition-failed}
+     */
+    ManagerResponse<NodeInfo> approveRoutes(
+            String node, List<Prefix> routes, boolean sameSite, @Nullable String ifMatch);
 
     /** Permanently removes a node. Also revokes the node's join token unless {@code keepToken} is set. */
     ManagerResponse<?> removeNode(String node, @Nullable String reason, boolean keepToken);
@@ -159,29 +164,33 @@ ManagerResponse<NodeInfo> approveRoutes(String node, List<Prefix> routes, boolea
     ManagerResponse<PolicyImpact> setPolicy(AccessPolicy policy);
 
     /** Sets the access policy. With {@code mergeTenants}, it may connect tenants. Admins only. */
-default ManagerResponse<PolicyImpact> setPolicy(AccessPolicy policy, boolean mergeTenants) { return setPolicy(policy, mergeTenants, null); }
+    default ManagerResponse<PolicyImpact> setPolicy(AccessPolicy policy, boolean mergeTenants) {
+        return setPolicy(policy, mergeTenants, null);
+    }
 
-/**
- * Replaces the policy, unless another caller has made a change in the meantime.
- *
- * @param ifMatch the expected {@link PolicyResponse#etag}; null for any. A mismatch is rejected with
- *     {@code precondition-failed}
- */
-ManagerResponse<PolicyImpact> setPolicy(AccessPolicy policy, boolean mergeTenants, @Nullable String ifMatch);
+    /**
+     * Replaces the policy, unless another caller has made a change in the meantime.
+     *
+     * @param ifMatch the expected {@link PolicyResponse#etag}; null for any. A mismatch is rejected with
+     *     {@code precondition-failed}
+     */
+    ManagerResponse<PolicyImpact> setPolicy(AccessPolicy policy, boolean mergeTenants, @Nullable String ifMatch);
 
     /** Removes the access policy. All traffic between nodes is then allowed. Admins only. */
     ManagerResponse<PolicyImpact> removePolicy();
 
     /** Removes the access policy. A cluster with tenants requires {@code mergeTenants}. Admins only. */
-default ManagerResponse<PolicyImpact> removePolicy(boolean mergeTenants) { return removePolicy(mergeTenants, null); }
+    default ManagerResponse<PolicyImpact> removePolicy(boolean mergeTenants) {
+        return removePolicy(mergeTenants, null);
+    }
 
-/**
- * Removes the policy, unless another caller has made a change in the meantime.
- *
- * @param ifMatch the expected {@link PolicyResponse#etag}; null for any. A mismatch is rejected with
- *     {@code precondition-failed}
- */
-ManagerResponse<PolicyImpact> removePolicy(boolean mergeTenants, @Nullable String ifMatch);
+    /**
+     * Removes the policy, unless another caller has made a change in the meantime.
+     *
+     * @param ifMatch the expected {@link PolicyResponse#etag}; null for any. A mismatch is rejected with
+     *     {@code precondition-failed}
+     */
+    ManagerResponse<PolicyImpact> removePolicy(boolean mergeTenants, @Nullable String ifMatch);
 
     /** Tests an access policy without applying it. Runs the policy's tests and returns its impact. */
     ManagerResponse<PolicyImpact> testPolicy(AccessPolicy policy);

@@ -148,7 +148,7 @@ final class ClusterCostScenarios {
 
         double start = Double.parseDouble(
                 TestFileUtils.read(Path.of("/proc/uptime"), 0).split(" ", -1)[0]);
-        manager.runCli("policy", "set", policyFile);
+        manager.runCli("policy", "set", "--no-wait", policyFile);
         double last = start;
         for (Map.Entry<NodeDriver, String> entry : timeFiles.entrySet()) {
             String script = "for i in $2; do [ -s $1 ] && break; sleep 1; done; cat $1";

@@ -10,12 +10,12 @@ import java.util.List;
 import java.util.Map;
 
 /** Measures TCP throughput with iperf3. */
-final class Iperf {
+public final class Iperf {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private Iperf() {}
 
-    static double measureBitsPerSecond(NamespaceTestHost from, Address to, int seconds) {
+    public static double measureBitsPerSecond(NamespaceTestHost from, Address to, int seconds) {
         List<String> command = List.of("iperf3", "-J", "-c", to.toString(), "-t", Integer.toString(seconds));
         ExternalCommandRunner.Result result = from.run(TIMEOUT, Map.of(), command);
         if (!result.ok()) {

@@ -110,7 +110,7 @@ final class WgQuickDeviceTest extends NamespaceTestBase {
                   - {from: ["role:device"], to: ["node:db"], ports: [tcp/5432]}
                   - {from: ["node:db"], to: ["tag:staff"], ports: [tcp/22]}
                 """);
-        cluster.runCliJson("policy", "set", policy.toString());
+        cluster.runCliJson("policy", "set", "--no-wait", policy.toString());
         await(
                 "the gateway and db to enforce the policy",
                 () -> !db.host().isConnectionRefused(phoneAddress, PORT) && !phone.isConnectionRefused(db.v4(), 22));
@@ -138,7 +138,7 @@ final class WgQuickDeviceTest extends NamespaceTestBase {
     @Order(6)
     @Test
     void quarantineAndExpiryDisconnectDevice() {
-        cluster.runCliJson("node", "quarantine", "phone", "--reason", "lost");
+        cluster.runCliJson("node", "quarantine", "--no-wait", "phone", "--reason", "lost");
         Duration cutOff = await(
                 "the quarantined device to lose access", () -> !phone.reaches(gateway.v4()) && !phone.reaches(db.v4()));
         table.addRow("quarantined device loses access", cutOff);

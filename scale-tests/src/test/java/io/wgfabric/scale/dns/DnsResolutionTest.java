@@ -86,7 +86,7 @@ final class DnsResolutionTest extends NamespaceTestBase {
         cluster.runCliJson("node", "rename", "late", "later");
         awaitOutput(nodesUsingAgentDns(), "dig +short +tcp later.fabric.internal", late.v4());
         awaitOutput(nodes.values(), "getent ahostsv4 late", "");
-        cluster.runCliJson("node", "remove", "later", "--keep-token");
+        cluster.runCliJson("node", "remove", "--no-wait", "later", "--keep-token");
         awaitOutput(nodes.values(), "getent ahostsv4 later", "");
     }
 

@@ -81,7 +81,7 @@ final class AccessPolicyEnforcementTest extends NamespaceTestBase {
         cluster.runCliJson("node", "tag", "web", "+web");
         cluster.runCliJson("node", "tag", "db", "+db");
         Path policy = TestFileUtils.write(network.directory().resolve("policy.yaml"), POLICY);
-        cluster.runCliJson("policy", "set", policy.toString());
+        cluster.runCliJson("policy", "set", "--no-wait", policy.toString());
         awaitPacketFilters();
     }
 

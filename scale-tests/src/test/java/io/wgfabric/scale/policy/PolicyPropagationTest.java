@@ -61,7 +61,8 @@ final class PolicyPropagationTest extends NamespaceTestBase {
                 .collect(Collectors.joining(", ", "rules: [", "]"));
         Path file = TestFileUtils.write(network.directory().resolve("policy.yaml"), policy);
         Instant start = Instant.now();
-        Duration commandTime = Durations.measure(() -> cluster.runCliJson("policy", "set", file.toString()));
+        Duration commandTime =
+                Durations.measure(() -> cluster.runCliJson("policy", "set", "--no-wait", file.toString()));
         List<Duration> times = cluster.peers().stream()
                 .map(peer -> Duration.between(start, awaitPolicyInstalled(peer)))
                 .sorted()

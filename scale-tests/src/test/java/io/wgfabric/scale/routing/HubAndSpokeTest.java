@@ -125,7 +125,7 @@ final class HubAndSpokeTest extends NamespaceTestBase {
     void quarantinedSpokeIsIsolated() {
         Set<Address> addresses = new HashSet<>(spoke.overlayAddresses());
         cluster.managers().forEach(hub -> addresses.add(hub.v4()));
-        cluster.runCliJson("node", "quarantine", router.name(), "--reason", "suspicious traffic");
+        cluster.runCliJson("node", "quarantine", "--no-wait", router.name(), "--reason", "suspicious traffic");
         table.addRow(
                 "spoke quarantined",
                 await(

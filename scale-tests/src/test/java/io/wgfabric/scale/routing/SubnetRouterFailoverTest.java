@@ -95,7 +95,8 @@ final class SubnetRouterFailoverTest extends NamespaceTestBase {
         runFailoverRounds(
                 "is quarantined",
                 5,
-                router -> cluster.runCliJson("node", "quarantine", router.name(), "--reason", "suspicious"),
+                router ->
+                        cluster.runCliJson("node", "quarantine", "--no-wait", router.name(), "--reason", "suspicious"),
                 router -> cluster.runCliJson("node", "release", router.name()));
     }
 

@@ -160,12 +160,12 @@ public abstract class NamespaceTestBase {
     /** Applies a policy with these YAML rules and waits until all agents enforce it. */
     protected final void setPolicy(String... rules) {
         Path file = TestFileUtils.write(network.directory().resolve("policy.yaml"), "rules: " + List.of(rules));
-        change("policy", "set", file.toString());
+        change("policy", "set", "--no-wait", file.toString());
     }
 
     protected final void removePolicy() {
         if (cluster.restClient().get("/v1/policy").hasNonNull("policy")) {
-            change("policy", "revert", "0");
+            change("policy", "revert", "--no-wait", "0");
         }
     }
 

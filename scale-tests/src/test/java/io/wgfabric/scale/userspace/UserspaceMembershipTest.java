@@ -92,7 +92,7 @@ final class UserspaceMembershipTest extends ThreePeerTestBase {
     void quarantineIsolatesPeerUntilRelease() {
         List<Flow> all = new ArrayList<>(openAll(80));
         assertExchange(all);
-        cluster.runCliJson("node", "quarantine", app1.name(), "--reason", "suspicious traffic");
+        cluster.runCliJson("node", "quarantine", "--no-wait", app1.name(), "--reason", "suspicious traffic");
         awaitResult("unroutable", app1, "tcp", agent.v4(), 80);
         all.addAll(openAll(80));
         assertExchange(all.stream()

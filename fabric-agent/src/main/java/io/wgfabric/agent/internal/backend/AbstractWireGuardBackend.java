@@ -1,6 +1,5 @@
 package io.wgfabric.agent.internal.backend;
 
-import io.wgfabric.agent.internal.wireguard.PortInUseException;
 import io.wgfabric.agent.internal.routing.Iproute2Client;
 import io.wgfabric.agent.internal.routing.LinkMonitor;
 import io.wgfabric.agent.internal.routing.LinkStateCache;
@@ -10,6 +9,7 @@ import io.wgfabric.agent.internal.wireguard.InterfaceCounters;
 import io.wgfabric.agent.internal.wireguard.ObservedInterfaceState;
 import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.internal.wireguard.PeerConfig;
+import io.wgfabric.agent.internal.wireguard.PortInUseException;
 import io.wgfabric.agent.internal.wireguard.RouteConfig;
 import io.wgfabric.agent.internal.wireguard.WireGuardBackend;
 import io.wgfabric.agent.internal.wireguard.WireGuardChange;
@@ -48,8 +48,8 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
     private final PolicyRoutingRules rules;
     private final Set<PublicKey> ownKeys;
 
-/** The interfaces that belonged to this node when they were last read. */
-private final Set<String> ownInterfaces = new HashSet<>();
+    /** The interfaces that belonged to this node when they were last read. */
+    private final Set<String> ownInterfaces = new HashSet<>();
 
     private @Nullable AppliedRouting appliedRouting;
 
@@ -143,7 +143,8 @@ private final Set<String> ownInterfaces = new HashSet<>();
 
     private ObservedInterfaceState read(
             String name, Iproute2Client.@Nullable LinkSnapshot snapshot, @Nullable Set<PublicKey> peerFilter) {
-        if (snapshot == null) { ownInterfaces.remove(name);
+        if (snapshot == null) {
+            ownInterfaces.remove(name);
             return ObservedInterfaceState.absent();
         }
         WireGuardState state;
@@ -157,7 +158,9 @@ private final Set<String> ownInterfaces = new HashSet<>();
             }
             throw e;
         }
-        ownInterfaces.remove(name); requireOwned(name, state); ownInterfaces.add(name);
+        ownInterfaces.remove(name);
+        requireOwned(name, state);
+        ownInterfaces.add(name);
         Iproute2Client.LinkState link = snapshot.link();
         return new ObservedInterfaceState(
                 true,
@@ -286,7 +289,9 @@ private final Set<String> ownInterfaces = new HashSet<>();
     public final void tearDown() {
         cache.invalidate();
         for (String name : List.of(names.get(ObservedWireGuardState.SPARE), names.get(ObservedWireGuardState.MAIN))) {
-            if (existsAndIsOwned(name)) { delete(name); ownInterfaces.remove(name);
+            if (existsAndIsOwned(name)) {
+                delete(name);
+                ownInterfaces.remove(name);
             } else {
                 cleanUp(name);
             }
@@ -295,16 +300,18 @@ private final Set<String> ownInterfaces = new HashSet<>();
     }
 
     /** Falls back to the last read, because an interface that can no longer be configured must still be deleted. */
-private boolean existsAndIsOwned(String name) {
-try {
-return read(name, iproute.query(List.of(name)).get(name), Set.of()).exists();
-} catch (NetworkConfigException e) {
-if (ownInterfaces.contains(name)) { return true; }
-throw e;
-}
-}
+    private boolean existsAndIsOwned(String name) {
+        try {
+            return read(name, iproute.query(List.of(name)).get(name), Set.of()).exists();
+        } catch (NetworkConfigException e) {
+            if (ownInterfaces.contains(name)) {
+                return true;
+            }
+            throw e;
+        }
+    }
 
-private final class LinkChangeApplier implements WireGuardChange.LinkVisitor {
+    private final class LinkChangeApplier implements WireGuardChange.LinkVisitor {
         @Override
         public void createInterface(WireGuardChange.CreateInterface change) {
             create(names.get(change.slot()));
@@ -352,7 +359,6 @@ private final class LinkChangeApplier implements WireGuardChange.LinkVisitor {
             }
             throw new PortInUseException(name, change.port());
         }
-
 
         /** Sets the interface's private key. The same request carries the first batch of peers; the rest follow. */
         @Override

@@ -81,14 +81,14 @@ public final class AgentlessDeviceGateway {
     private volatile Map<NodeId, ObservedPeerState> connectedDevices = Map.of();
     private final EndpointResolver resolver = new EndpointResolver();
     private Set<NodeId> dialed = Set.of();
-    
-/** The only device keys that the interface can have; null if that is unknown. */
-private @Nullable Set<PublicKey> permitted;
 
-private @Nullable GatewayKeys keys;
+    /** The only device keys that the interface can have; null if that is unknown. */
+    private @Nullable Set<PublicKey> permitted;
+
+    private @Nullable GatewayKeys keys;
     private @Nullable WireGuardBackend tunnel;
     private String loggedError = "";
-private String error = "";
+    private String error = "";
 
     // This field and the next are confined to the reporter thread.
     private final Map<NodeId, LastReport> lastReports = new HashMap<>();
@@ -109,18 +109,26 @@ private String error = "";
     }
 
     /** Returns the last error of the current reconcile pass, or an empty string. */
-public String error() { return error; }
+    public String error() {
+        return error;
+    }
 
-private interface IoAction {
+    private interface IoAction {
         void run() throws IOException;
     }
 
     /** Runs an action and returns whether it succeeded. Errors are not thrown, because they must not disrupt the mesh. */
-    private boolean runLoggingErrors(IoAction action) { try { action.run(); return true;
+    private boolean runLoggingErrors(IoAction action) {
+        try {
+            action.run();
+            return true;
         } catch (IOException | NetworkConfigException e) {
             String message = "Cannot configure WireGuard for agentless devices: " + e.getMessage();
             LOGGER.log(message.equals(loggedError) ? Level.DEBUG : Level.ERROR, message);
-            loggedError = message; error = message; return false; }
+            loggedError = message;
+            error = message;
+            return false;
+        }
     }
 
     /**
@@ -147,7 +155,8 @@ private interface IoAction {
             connectedDevices = Map.of();
             return;
         }
-        Map<NodeId, Endpoint> targets = dialTargets; boolean removed = runLoggingErrors(() -> {
+        Map<NodeId, Endpoint> targets = dialTargets;
+        boolean removed = runLoggingErrors(() -> {
             Map<PublicKey, ObservedPeerState> toRemove =
                     new HashMap<>(tunnel(currentKeys).read().main().peers());
             for (Member device : netmap.devices()) {
@@ -162,10 +171,15 @@ private interface IoAction {
                             .<WireGuardChange>map(
                                     key -> new WireGuardChange.RemovePeer(ObservedWireGuardState.MAIN, key))
                             .toList());
-            dialed = targets.keySet(); });
-Set<PublicKey> allowed = netmap.devices().stream().map(device -> device.keys().main()).collect(Collectors.toSet());
-boolean keepsRemovedDevice = !removed && (permitted == null || !allowed.containsAll(permitted));
-permitted = !keepsRemovedDevice || runLoggingErrors(() -> tunnel(currentKeys).tearDown()) ? allowed : null;
+            dialed = targets.keySet();
+        });
+        Set<PublicKey> allowed =
+                netmap.devices().stream().map(device -> device.keys().main()).collect(Collectors.toSet());
+        boolean keepsRemovedDevice = !removed && (permitted == null || !allowed.containsAll(permitted));
+        permitted = !keepsRemovedDevice
+                        || runLoggingErrors(() -> tunnel(currentKeys).tearDown())
+                ? allowed
+                : null;
     }
 
     private boolean hasUnreportedHandshake(ObservedPeerState entry) {
@@ -174,7 +188,8 @@ permitted = !keepsRemovedDevice || runLoggingErrors(() -> tunnel(currentKeys).te
     }
 
     /** Starts a reconcile pass: stores newly fetched keys, and records whether any are still missing. */
-    public void syncKeys(Netmap netmap, Member self) { error = "";
+    public void syncKeys(Netmap netmap, Member self) {
+        error = "";
         GatewaySettings gateways = netmap.gateways();
         if (gateways == null || !self.isGateway() || identity.interfaceName() == null) {
             missingKeys = false;

@@ -67,7 +67,7 @@ public final class DataPlaneHealth {
     }
 
     /** Shortens a message to what a heartbeat can carry. */
-static String toReason(String message) {
+    static String toReason(String message) {
         String line = message.replaceAll("\\p{Cc}+", " ").strip();
         return line.substring(0, Math.min(line.length(), Heartbeat.MAX_REASON_LENGTH));
     }

@@ -1,7 +1,5 @@
 package io.wgfabric.agent.internal.heartbeat;
 
-import java.util.Optional;
-import java.util.Objects;
 import io.wgfabric.agent.internal.firewall.PacketFilterStatus;
 import io.wgfabric.agent.internal.gateway.AgentlessDeviceGateway;
 import io.wgfabric.agent.internal.keys.KeyRotator;
@@ -39,6 +37,8 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
@@ -91,8 +91,8 @@ public final class StatusReporter {
     private volatile ReconcileStatus status = ReconcileStatus.NONE;
 
     private volatile PacketFilterStatus filterStatus = PacketFilterStatus.ACTIVE;
-private volatile @Nullable String passError;
-private @Nullable Netmap appliedNetmap;
+    private volatile @Nullable String passError;
+    private @Nullable Netmap appliedNetmap;
 
     // Written only by the reporter thread.
     private volatile @Nullable Instant lastContact;
@@ -190,41 +190,46 @@ private @Nullable Netmap appliedNetmap;
         return lastContact;
     }
 
-/**
- * Sets the status for the next heartbeat. Sends it at once if a key rotation, a gateway key fetch or an operator is
- * waiting for it.
- */
-public void report(Netmap netmap, ReconcileStatus current) {
-boolean newlyConverged = status.converged().isBefore(current.converged()) && netmap.members().stream().anyMatch(Netmap.Member::isMoving);
-boolean newlyApplied = !status.applied().equals(current.applied());
-Netmap previous = appliedNetmap;
-appliedNetmap = netmap;
-status = current;
-if (gateway.isMissingKeys() && newlyApplied) {
-executor.execute(this::heartbeatNow);
-} else if (newlyConverged || (newlyApplied && previous != null && isAwaitedByOperator(previous, netmap))) {
-executor.execute(() -> attempt(this::send));
-}
-}
+    /**
+     * Sets the status for the next heartbeat. Sends it at once if a key rotation, a gateway key fetch or an operator is
+     * waiting for it.
+     */
+    public void report(Netmap netmap, ReconcileStatus current) {
+        boolean newlyConverged = status.converged().isBefore(current.converged())
+                && netmap.members().stream().anyMatch(Netmap.Member::isMoving);
+        boolean newlyApplied = !status.applied().equals(current.applied());
+        Netmap previous = appliedNetmap;
+        appliedNetmap = netmap;
+        status = current;
+        if (gateway.isMissingKeys() && newlyApplied) {
+            executor.execute(this::heartbeatNow);
+        } else if (newlyConverged || (newlyApplied && previous != null && isAwaitedByOperator(previous, netmap))) {
+            executor.execute(() -> attempt(this::send));
+        }
+    }
 
-/** The CLI waits for removals and policies. The nodes of a large cluster must not all confirm them at the same time. */
-private static boolean isAwaitedByOperator(Netmap before, Netmap after) {
-return after.members().size() < IdleHeartbeatSuppressor.LARGE_CLUSTER && (after.members().size() < before.members().size() || !Objects.equals(before.rules(), after.rules()));
-}
+    /** The CLI waits for removals and policies. The nodes of a large cluster must not all confirm them at the same time. */
+    private static boolean isAwaitedByOperator(Netmap before, Netmap after) {
+        return after.members().size() < IdleHeartbeatSuppressor.LARGE_CLUSTER
+                && (after.members().size() < before.members().size() || !Objects.equals(before.rules(), after.rules()));
+    }
 
-/** Sets the error of the last reconcile pass, or null. The first of a series of errors is reported at once. */
-public void setReconcileError(@Nullable String error) {
-boolean isFirst = passError == null && error != null;
-passError = error;
-if (isFirst && lastContact != null && !executor.isShutdown()) {
-executor.execute(() -> attempt(this::send));
-}
-}
+    /** Sets the error of the last reconcile pass, or null. The first of a series of errors is reported at once. */
+    public void setReconcileError(@Nullable String error) {
+        boolean isFirst = passError == null && error != null;
+        passError = error;
+        if (isFirst && lastContact != null && !executor.isShutdown()) {
+            executor.execute(() -> attempt(this::send));
+        }
+    }
 
-/** Returns why the netmap is not completely applied and stored, or null if it is. */
-public @Nullable String reconcileError() {
-return Optional.ofNullable(passError).or(() -> Optional.ofNullable(receiver.storageError())).map(DataPlaneHealth::toReason).orElse(null);
-}
+    /** Returns why the netmap is not completely applied and stored, or null if it is. */
+    public @Nullable String reconcileError() {
+        return Optional.ofNullable(passError)
+                .or(() -> Optional.ofNullable(receiver.storageError()))
+                .map(DataPlaneHealth::toReason)
+                .orElse(null);
+    }
 
     /** Handles an IP address change of this host or a manager. Reconnects and sends a heartbeat immediately. */
     public void onAddressChange() {
@@ -262,7 +267,8 @@ return Optional.ofNullable(passError).or(() -> Optional.ofNullable(receiver.stor
 
     /** Renews the certificate if it is due, then sends a heartbeat. An idle node may skip a periodic one. */
     private void runHeartbeat(boolean periodic) throws IOException {
-        receiver.retryStorage(); health.update(paths.lacksRelay(), status.stats().reports());
+        receiver.retryStorage();
+        health.update(paths.lacksRelay(), status.stats().reports());
         // On a starved host, tunnel reports wait for the next heartbeat that is needed anyway.
         boolean pairsReported = SchedulingDelay.PROCESS.isStarved()
                 || sampler.hasReported(status.stats().reports());
@@ -421,7 +427,8 @@ return Optional.ofNullable(passError).or(() -> Optional.ofNullable(receiver.stor
                         .limit(Heartbeat.MAX_EXIT_SUBNETS)
                         .toList())
                 .failure(verified != null && verified.netmap().requiresUpgrade() ? UPGRADE_REQUIRED : health.failure())
-                .reconcileError(reconcileError()).declinedRoutes(filter.declinedRoutes())
+                .reconcileError(reconcileError())
+                .declinedRoutes(filter.declinedRoutes())
                 .build();
     }
 

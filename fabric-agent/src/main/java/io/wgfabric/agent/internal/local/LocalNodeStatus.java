@@ -153,8 +153,9 @@ public record LocalNodeStatus(
         List<String> messages = new ArrayList<>();
         Optional.ofNullable(agent.quarantineReason())
                 .ifPresent(reason -> messages.add("tunnels are down: this node is quarantined (" + reason + ")"));
-        Optional.ofNullable(agent.reconcileError()).ifPresent(error -> messages.add("the agent cannot apply its configuration: " + error));
-Optional.ofNullable(agent.filterWarning()).ifPresent(messages::add);
+        Optional.ofNullable(agent.reconcileError())
+                .ifPresent(error -> messages.add("the agent cannot apply its configuration: " + error));
+        Optional.ofNullable(agent.filterWarning()).ifPresent(messages::add);
         String interfaceName = identity.interfaceName();
         if (interfaceName != null) {
             messages.addAll(0, warnings(netmap, interfaceName, LocalSubnets.attached()));

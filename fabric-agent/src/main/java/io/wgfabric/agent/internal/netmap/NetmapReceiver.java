@@ -1,6 +1,5 @@
 package io.wgfabric.agent.internal.netmap;
 
-import java.util.function.Supplier;
 import io.wgfabric.agent.internal.membership.CertificateRenewer;
 import io.wgfabric.agent.internal.membership.NodeClientFactory;
 import io.wgfabric.api.ApiProblemType;
@@ -17,13 +16,13 @@ import io.wgfabric.protocol.internal.netmap.SignedNetmap;
 import io.wgfabric.protocol.internal.netmap.VerifiedNetmap;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import io.wgfabric.protocol.internal.wire.ProbeMessages.ProbeInstruction;
-import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Receives netmaps and this node's membership status from the managers. Readable from any thread. */
@@ -147,11 +146,17 @@ public final class NetmapReceiver implements AutoCloseable {
         return removalReason;
     }
 
-/** Returns why the current netmap is only in memory, or null if it is stored. */
-public @Nullable String storageError() { return netmapStore.storageError(); }
+    /** Returns why the current netmap is only in memory, or null if it is stored. */
+    public @Nullable String storageError() {
+        return netmapStore.storageError();
+    }
 
-/** Stores the current netmap if that has failed before. */
-public void retryStorage() { if (storageError() != null) { netmapStore.flush(); } }
+    /** Stores the current netmap if that has failed before. */
+    public void retryStorage() {
+        if (storageError() != null) {
+            netmapStore.flush();
+        }
+    }
 
     /** Makes a verified netmap the current one, if it contains this node. */
     private void accept(Netmap received) {
@@ -201,7 +206,7 @@ public void retryStorage() { if (storageError() != null) { netmapStore.flush(); 
                 LOGGER.log(
                         Level.WARNING, "Ignoring an invalid network configuration from a manager: {0}", e.getMessage());
                 client.demoteStreamManager();
-            } 
+            }
             return false;
         }
 

@@ -1,9 +1,5 @@
 package io.wgfabric.agent.internal.netmap;
 
-import java.util.Deque;
-import java.util.ArrayDeque;
-import java.lang.System.Logger.Level;
-import java.lang.System.Logger;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.StateVersion;
@@ -18,6 +14,10 @@ import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.node.NetmapCacheFile;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -36,13 +36,13 @@ public final class VerifiedNetmapStore {
     private static final int MAX_GROWTH = 2;
 
     /** The most deltas that wait in memory for the disk. At this limit, the node requests a new full netmap. */
-private static final int MAX_UNSAVED_DELTAS = 64;
+    private static final int MAX_UNSAVED_DELTAS = 64;
 
-private static final Logger LOGGER = System.getLogger(VerifiedNetmapStore.class.getName());
+    private static final Logger LOGGER = System.getLogger(VerifiedNetmapStore.class.getName());
 
-private record FullNetmap(SignedNetmap signed, Netmap netmap) {}
+    private record FullNetmap(SignedNetmap signed, Netmap netmap) {}
 
-private final NetmapCacheFile file;
+    private final NetmapCacheFile file;
     private final IdentityStore identityStore;
     private final NodeId self;
     private final NetmapVerifier verifier;
@@ -53,9 +53,9 @@ private final NetmapCacheFile file;
     private volatile StateVersion latestVersion;
     private volatile @Nullable VerifiedNetmap current;
     private volatile boolean needsFull;
-private volatile @Nullable String storageError;
-private @Nullable FullNetmap unsaved;
-private final Deque<String> unsavedDeltas = new ArrayDeque<>();
+    private volatile @Nullable String storageError;
+    private @Nullable FullNetmap unsaved;
+    private final Deque<String> unsavedDeltas = new ArrayDeque<>();
     private final AtomicLong rejectedCount = new AtomicLong();
 
     /** The sequence number of the oldest netmap signing key that is still accepted. */
@@ -161,11 +161,13 @@ private final Deque<String> unsavedDeltas = new ArrayDeque<>();
             rejectedCount.incrementAndGet();
             throw e;
         }
-        unsaved = new FullNetmap(signed, received.netmap()); unsavedDeltas.clear(); flush();
+        unsaved = new FullNetmap(signed, received.netmap());
+        unsavedDeltas.clear();
+        flush();
         current = received;
         latestVersion = received.stateVersion();
         needsFull = false;
-        
+
         minSignerGeneration = Math.max(minSignerGeneration, received.netmap().minSignerGeneration());
         return received.netmap();
     }
@@ -213,33 +215,38 @@ private final Deque<String> unsavedDeltas = new ArrayDeque<>();
             rejectedCount.incrementAndGet();
             throw e;
         }
-        unsavedDeltas.add(line); flush();
+        unsavedDeltas.add(line);
+        flush();
         current = next;
         latestVersion = next.stateVersion();
-        needsFull = unsavedDeltas.isEmpty() ? file.deltaRatio() > maxGrowth : unsavedDeltas.size() >= MAX_UNSAVED_DELTAS;
+        needsFull =
+                unsavedDeltas.isEmpty() ? file.deltaRatio() > maxGrowth : unsavedDeltas.size() >= MAX_UNSAVED_DELTAS;
         return next.netmap();
     }
 
-/** Stores the accepted updates that are not on disk yet. A failure is recorded in {@link #storageError}. */
-synchronized void flush() {
-try {
-FullNetmap full = unsaved;
-if (full != null) {
-file.save(full.signed(), full.netmap().stateVersion());
-updateTrustBundle(full.netmap());
-unsaved = null;
-}
-while (!unsavedDeltas.isEmpty()) {
-file.appendDelta(unsavedDeltas.element());
-unsavedDeltas.remove();
-}
-storageError = null;
-} catch (IOException e) {
-LOGGER.log(storageError == null ? Level.ERROR : Level.DEBUG, "Cannot store the netmap: {0}", e.getMessage());
-storageError = String.valueOf(e.getMessage());
-}
-}
+    /** Stores the accepted updates that are not on disk yet. A failure is recorded in {@link #storageError}. */
+    synchronized void flush() {
+        try {
+            FullNetmap full = unsaved;
+            if (full != null) {
+                file.save(full.signed(), full.netmap().stateVersion());
+                updateTrustBundle(full.netmap());
+                unsaved = null;
+            }
+            while (!unsavedDeltas.isEmpty()) {
+                file.appendDelta(unsavedDeltas.element());
+                unsavedDeltas.remove();
+            }
+            storageError = null;
+        } catch (IOException e) {
+            LOGGER.log(
+                    storageError == null ? Level.ERROR : Level.DEBUG, "Cannot store the netmap: {0}", e.getMessage());
+            storageError = String.valueOf(e.getMessage());
+        }
+    }
 
-/** Returns why the current netmap is only in memory, or null if it is stored. */
-@Nullable String storageError() { return storageError; }
+    /** Returns why the current netmap is only in memory, or null if it is stored. */
+    @Nullable String storageError() {
+        return storageError;
+    }
 }

@@ -1,7 +1,7 @@
 package io.wgfabric.agent.internal.paths;
 
-import io.wgfabric.agent.internal.paths.ReplayGuard.Sequence;
 import io.netty.buffer.Unpooled;
+import io.wgfabric.agent.internal.paths.ReplayGuard.Sequence;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.PublicKey;
@@ -23,7 +23,11 @@ import org.jspecify.annotations.Nullable;
  * @param initiation a WireGuard handshake initiation for the receiver, or null; see {@link HandshakeArbiter}
  * @param overloaded whether the sender is starved of CPU, and asks for fewer checks
  */
-record ConnectivityCheck(int type, Bytes transaction, Sequence sequence, Sequence acknowledged,
+record ConnectivityCheck(
+        int type,
+        Bytes transaction,
+        Sequence sequence,
+        Sequence acknowledged,
         @Nullable Purpose purpose,
         @Nullable Bytes initiation,
         boolean overloaded) {
@@ -34,10 +38,10 @@ record ConnectivityCheck(int type, Bytes transaction, Sequence sequence, Sequenc
     private static final int OVERLOADED_ATTRIBUTE = 0xc0f1;
 
     // The value of each is a nonce and a number, both big-endian and 64 bits long.
-private static final int SEQUENCE_ATTRIBUTE = 0xc0f2;
-private static final int ACKNOWLEDGED_ATTRIBUTE = 0xc0f3;
+    private static final int SEQUENCE_ATTRIBUTE = 0xc0f2;
+    private static final int ACKNOWLEDGED_ATTRIBUTE = 0xc0f3;
 
-private static final byte[] KEY_LABEL = "wgfabric connectivity check 1".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] KEY_LABEL = "wgfabric connectivity check 1".getBytes(StandardCharsets.US_ASCII);
 
     /** What the receiver should do besides responding. The order is part of the protocol. */
     enum Purpose {
@@ -72,8 +76,10 @@ private static final byte[] KEY_LABEL = "wgfabric connectivity check 1".getBytes
             return Optional.empty();
         }
         boolean overloaded = message.attribute(OVERLOADED_ATTRIBUTE).isPresent();
-        Sequence acknowledged = readSequence(message, ACKNOWLEDGED_ATTRIBUTE); if (message.type() != StunMessage.REQUEST) {
-            return Optional.of(new ConnectivityCheck(message.type(), message.transaction(), Sequence.NONE, acknowledged, null, null, overloaded));
+        Sequence acknowledged = readSequence(message, ACKNOWLEDGED_ATTRIBUTE);
+        if (message.type() != StunMessage.REQUEST) {
+            return Optional.of(new ConnectivityCheck(
+                    message.type(), message.transaction(), Sequence.NONE, acknowledged, null, null, overloaded));
         }
         Purpose purpose = message.attribute(PURPOSE_ATTRIBUTE)
                 .filter(value -> value.length() == 1)
@@ -85,23 +91,35 @@ private static final byte[] KEY_LABEL = "wgfabric connectivity check 1".getBytes
                 .filter(data -> WireGuardMessageType.of(Unpooled.wrappedBuffer(data.toArray()))
                         == WireGuardMessageType.INITIATION)
                 .orElse(null);
-        return Optional.of(new ConnectivityCheck(message.type(), message.transaction(), readSequence(message, SEQUENCE_ATTRIBUTE), acknowledged, purpose, initiation, overloaded));
+        return Optional.of(new ConnectivityCheck(
+                message.type(),
+                message.transaction(),
+                readSequence(message, SEQUENCE_ATTRIBUTE),
+                acknowledged,
+                purpose,
+                initiation,
+                overloaded));
     }
 
-private static Sequence readSequence(StunMessage message, int attribute) {
-return message.attribute(attribute).flatMap(Sequence::decode).orElse(Sequence.NONE);
-}
+    private static Sequence readSequence(StunMessage message, int attribute) {
+        return message.attribute(attribute).flatMap(Sequence::decode).orElse(Sequence.NONE);
+    }
 
-ConnectivityCheck response(boolean accepted, Sequence lastReceived, boolean responderOverloaded) {
-int result = accepted ? StunMessage.SUCCESS : StunMessage.ERROR;
-return new ConnectivityCheck(result, transaction, Sequence.NONE, lastReceived, null, null, responderOverloaded);
-}
+    ConnectivityCheck response(boolean accepted, Sequence lastReceived, boolean responderOverloaded) {
+        int result = accepted ? StunMessage.SUCCESS : StunMessage.ERROR;
+        return new ConnectivityCheck(result, transaction, Sequence.NONE, lastReceived, null, null, responderOverloaded);
+    }
 
     @SuppressWarnings("EnumOrdinal")
     byte[] encode(NodeId sender, NodeId receiver, Bytes key) {
-        StunMessage.Builder message = StunMessage.builder(
-                        type, transaction)
-                .username(receiver + ":" + sender).add(ACKNOWLEDGED_ATTRIBUTE, acknowledged.encode()); if (type == StunMessage.ERROR) { message.error(StunMessage.STALE_NONCE); } if (purpose != null) { message.add(SEQUENCE_ATTRIBUTE, sequence.encode());
+        StunMessage.Builder message = StunMessage.builder(type, transaction)
+                .username(receiver + ":" + sender)
+                .add(ACKNOWLEDGED_ATTRIBUTE, acknowledged.encode());
+        if (type == StunMessage.ERROR) {
+            message.error(StunMessage.STALE_NONCE);
+        }
+        if (purpose != null) {
+            message.add(SEQUENCE_ATTRIBUTE, sequence.encode());
             message.add(PURPOSE_ATTRIBUTE, new byte[] {(byte) purpose.ordinal()});
         }
         if (initiation != null) {

@@ -150,9 +150,11 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
     }
 
     /** Returns why a peer has no connection, or an empty string if all have one. */
-public String connectionError() { return selector == null ? "" : selector.error(); }
+    public String connectionError() {
+        return selector == null ? "" : selector.error();
+    }
 
-private List<RelayAddress> relays(Netmap netmap) {
+    private List<RelayAddress> relays(Netmap netmap) {
         List<RelayAddress> relays = new ArrayList<>();
         for (Member manager : netmap.members()) {
             if (localManager != null && manager.id().equals(self)) {

@@ -1,6 +1,5 @@
 package io.wgfabric.agent.internal.paths;
 
-import java.util.HashSet;
 import io.wgfabric.agent.internal.paths.PeerConnectionManager.Update;
 import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
 import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
@@ -13,10 +12,10 @@ import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.peering.EndpointCandidates;
 import io.wgfabric.protocol.internal.peering.FixedTunnel;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -35,8 +34,8 @@ final class PathSelector {
     private final SessionHistory sessions;
     private final Map<NodeId, PeerPath> selected = new HashMap<>();
 
-/** The peers whose connection could not be created. The next selection tries again. */
-private final Set<NodeId> failed = new HashSet<>();
+    /** The peers whose connection could not be created. The next selection tries again. */
+    private final Set<NodeId> failed = new HashSet<>();
 
     /** @param active receives the connection on which each selection is based */
     PathSelector(PeerConnectionManager connections, ActiveConnections active, SessionHistory sessions) {
@@ -46,7 +45,7 @@ private final Set<NodeId> failed = new HashSet<>();
     }
 
     /** Selects the path to every node to which this one has a tunnel, and closes all other connections. */
-    void selectAll(PathInput input)  {
+    void selectAll(PathInput input) {
         List<Member> peers = withTunnel(input, input.netmap().members());
         retain(ids(peers.stream())::contains);
         var unused = select(input, peers);
@@ -58,7 +57,7 @@ private final Set<NodeId> failed = new HashSet<>();
      *
      * @return whether the result affects more than the entries of leaf peers on the main interface
      */
-    boolean select(PathInput input, List<Member> members)  {
+    boolean select(PathInput input, List<Member> members) {
         List<Member> peers = withTunnel(input, members);
 
         Map<NodeId, PeerPath> onDemand = selectOnDemand(
@@ -66,7 +65,9 @@ private final Set<NodeId> failed = new HashSet<>();
                 peers.stream().filter(peer -> !peer.endpoints().isFixed()).toList());
         boolean affectsOthers = false;
         for (Member peer : peers) {
-            PeerPath path = peer.endpoints().isFixed() ? fixedPath(input, peer) : onDemand.getOrDefault(peer.id(), PeerPath.NONE);
+            PeerPath path = peer.endpoints().isFixed()
+                    ? fixedPath(input, peer)
+                    : onDemand.getOrDefault(peer.id(), PeerPath.NONE);
             PeerPath previous = selected.put(peer.id(), path);
             affectsOthers |= path.spare() != null || (!peer.isLeafPeer() && !path.equals(previous));
         }
@@ -90,9 +91,11 @@ private final Set<NodeId> failed = new HashSet<>();
     }
 
     private Map<NodeId, PeerPath> selectOnDemand(PathInput input, List<Member> members) {
-members.forEach(member -> failed.remove(member.id()));
-Map<NodeId, ConnectionSnapshot> mains = update(input, members, InterfaceSlot.MAIN);
-List<Member> peers = members.stream().filter(member -> mains.containsKey(member.id())).toList();
+        members.forEach(member -> failed.remove(member.id()));
+        Map<NodeId, ConnectionSnapshot> mains = update(input, members, InterfaceSlot.MAIN);
+        List<Member> peers = members.stream()
+                .filter(member -> mains.containsKey(member.id()))
+                .toList();
         Set<NodeId> migrating =
                 ids(peers.stream().filter(peer -> migrates(input, peer, Objects.requireNonNull(mains.get(peer.id())))));
         List<Member> onSpare = peers.stream()
@@ -110,13 +113,13 @@ List<Member> peers = members.stream().filter(member -> mains.containsKey(member.
                     new PeerPath(
                             endpoint(input, peer, InterfaceSlot.MAIN, main),
                             spare == null ? null : endpoint(input, peer, InterfaceSlot.SPARE, spare),
-                            spare != null && migrating.contains(peer.id()), renewalKeepalive(input, peer)));
+                            spare != null && migrating.contains(peer.id()),
+                            renewalKeepalive(input, peer)));
         }
         return paths;
     }
 
-    private Map<NodeId, ConnectionSnapshot> update(PathInput input, List<Member> peers, InterfaceSlot slot)
-             {
+    private Map<NodeId, ConnectionSnapshot> update(PathInput input, List<Member> peers, InterfaceSlot slot) {
         List<Update> updates = new ArrayList<>();
         for (Member peer : peers) {
             var config = new PeerConnection.Config(
@@ -128,11 +131,17 @@ List<Member> peers = members.stream().filter(member -> mains.containsKey(member.
             updates.add(new Update(peer.id(), config, input.entry(peer, slot), input.isLive(peer, slot)));
         }
         Map<NodeId, ConnectionSnapshot> snapshots = connections.update(slot, updates);
-peers.stream().map(Member::id).filter(peer -> !snapshots.containsKey(peer)).forEach(failed::add);
-return snapshots; }
+        peers.stream()
+                .map(Member::id)
+                .filter(peer -> !snapshots.containsKey(peer))
+                .forEach(failed::add);
+        return snapshots;
+    }
 
-/** Returns why a peer has no connection, or an empty string if all have one. */
-String error() { return failed.isEmpty() ? "" : connections.lastError(); }
+    /** Returns why a peer has no connection, or an empty string if all have one. */
+    String error() {
+        return failed.isEmpty() ? "" : connections.lastError();
+    }
 
     /** Renews a session that this node has lost: WireGuard starts a handshake when a keepalive is switched on. */
     private int renewalKeepalive(PathInput input, Member peer) {
@@ -186,7 +195,8 @@ String error() { return failed.isEmpty() ? "" : connections.lastError(); }
     void retain(Predicate<NodeId> keep) {
         selected.keySet().removeIf(keep.negate());
 
-        failed.removeIf(keep.negate()); active.retain(keep);
+        failed.removeIf(keep.negate());
+        active.retain(keep);
         for (InterfaceSlot slot : InterfaceSlot.values()) {
             connections.retain(slot, keep);
         }

@@ -19,7 +19,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -61,13 +60,13 @@ final class PeerConnection {
     }
 
     /** Sends a response back on the path of its check. */
-interface Responder {
-/** @param isFresh false if the check may be a replay, so that its path says nothing about the peer */
-void send(byte[] response, boolean isFresh);
-}
+    interface Responder {
+        /** @param isFresh false if the check may be a replay, so that its path says nothing about the peer */
+        void send(byte[] response, boolean isFresh);
+    }
 
-/**
- * @param candidates the endpoints to check
+    /**
+     * @param candidates the endpoints to check
      * @param fallback the endpoint at which the peer's WireGuard should be reachable without its agent, or null
      */
     record Config(
@@ -80,15 +79,19 @@ void send(byte[] response, boolean isFresh);
         }
     }
 
-/** @param repeatAs the purpose with which the check is repeated if it was stale; null once it has been repeated */
-private record PendingCheck(NetworkPath path, long sentAt, @Nullable Bytes initiation, @Nullable Purpose repeatAs) {}
+    /** @param repeatAs the purpose with which the check is repeated if it was stale; null once it has been repeated */
+    private record PendingCheck(
+            NetworkPath path,
+            long sentAt,
+            @Nullable Bytes initiation,
+            @Nullable Purpose repeatAs) {}
 
     private final NodeId self;
     private final NodeId peer;
     private final Environment environment;
     private final Semaphore holdBudget;
     private final HandshakeArbiter handshakes;
-private final ReplayGuard replayGuard = new ReplayGuard();
+    private final ReplayGuard replayGuard = new ReplayGuard();
     private final Map<Bytes, PendingCheck> pendingChecks = new LinkedHashMap<>();
     private final List<byte[]> held = new ArrayList<>();
 
@@ -223,17 +226,22 @@ private final ReplayGuard replayGuard = new ReplayGuard();
             return;
         }
         long now = environment.nowMillis();
-        
+
         Purpose purpose = check.purpose();
         if (purpose == null) {
             onResponse(check, path, now);
             return;
         }
         boolean isFresh = replayGuard.accept(check.sequence(), now);
-responder.send(check.response(isFresh, replayGuard.lastReceived(), environment.isOverloaded()).encode(self, peer, key), isFresh);
-if (!isFresh) { return; }
-replayGuard.continueAfter(check.acknowledged());
-peerOverloaded = check.overloaded();
+        responder.send(
+                check.response(isFresh, replayGuard.lastReceived(), environment.isOverloaded())
+                        .encode(self, peer, key),
+                isFresh);
+        if (!isFresh) {
+            return;
+        }
+        replayGuard.continueAfter(check.acknowledged());
+        peerOverloaded = check.overloaded();
         sender = path;
         learned = path instanceof NetworkPath.Direct direct ? direct.endpoint() : learned;
 
@@ -245,23 +253,29 @@ peerOverloaded = check.overloaded();
         handle(new PathEvent.CheckReceived(path, purpose));
     }
 
-/** A response counts only on the path of its request, because only that proves both directions. */
-private void onResponse(ConnectivityCheck response, NetworkPath path, long now) {
-PendingCheck request = pendingChecks.get(response.transaction());
-if (request == null) { return; }
-Purpose repeatAs = request.repeatAs();
-if (response.type() == StunMessage.ERROR && repeatAs != null) {
-// The request stays pending, because the peer may have accepted it and rejected only a copy.
-pendingChecks.put(response.transaction(), new PendingCheck(request.path(), request.sentAt(), request.initiation(), null));
-replayGuard.continueAfter(response.acknowledged());
-sendCheck(request.path(), repeatAs, /* mayRepeat= */ false);
-} else if (response.type() == StunMessage.SUCCESS && request.path().equals(path)) {
-pendingChecks.remove(response.transaction());
-peerOverloaded = response.overloaded();
-if (request.initiation() != null) { handshakes.acknowledge(request.initiation(), now); }
-handle(new PathEvent.CheckAnswered(path, now - request.sentAt()));
-}
-}
+    /** A response counts only on the path of its request, because only that proves both directions. */
+    private void onResponse(ConnectivityCheck response, NetworkPath path, long now) {
+        PendingCheck request = pendingChecks.get(response.transaction());
+        if (request == null) {
+            return;
+        }
+        Purpose repeatAs = request.repeatAs();
+        if (response.type() == StunMessage.ERROR && repeatAs != null) {
+            // The request stays pending, because the peer may have accepted it and rejected only a copy.
+            pendingChecks.put(
+                    response.transaction(),
+                    new PendingCheck(request.path(), request.sentAt(), request.initiation(), null));
+            replayGuard.continueAfter(response.acknowledged());
+            sendCheck(request.path(), repeatAs, /* mayRepeat= */ false);
+        } else if (response.type() == StunMessage.SUCCESS && request.path().equals(path)) {
+            pendingChecks.remove(response.transaction());
+            peerOverloaded = response.overloaded();
+            if (request.initiation() != null) {
+                handshakes.acknowledge(request.initiation(), now);
+            }
+            handle(new PathEvent.CheckAnswered(path, now - request.sentAt()));
+        }
+    }
 
     /** Starts to connect if the connection is idle. */
     void wake() {
@@ -340,11 +354,18 @@ handle(new PathEvent.CheckAnswered(path, now - request.sentAt()));
         }
         long now = environment.nowMillis();
         var check = new ConnectivityCheck(
-                StunMessage.REQUEST, StunMessage.newTransaction(), replayGuard.nextToSend(), replayGuard.lastReceived(), purpose, handshakes.outgoing(now), environment.isOverloaded());
+                StunMessage.REQUEST,
+                StunMessage.newTransaction(),
+                replayGuard.nextToSend(),
+                replayGuard.lastReceived(),
+                purpose,
+                handshakes.outgoing(now),
+                environment.isOverloaded());
         if (pendingChecks.size() == MAX_PENDING_CHECKS) {
             pendingChecks.remove(pendingChecks.keySet().iterator().next());
         }
-        pendingChecks.put(check.transaction(), new PendingCheck(path, now, check.initiation(), mayRepeat ? purpose : null));
+        pendingChecks.put(
+                check.transaction(), new PendingCheck(path, now, check.initiation(), mayRepeat ? purpose : null));
         environment.sendToPeer(path, Unpooled.wrappedBuffer(check.encode(self, peer, key)));
     }
 

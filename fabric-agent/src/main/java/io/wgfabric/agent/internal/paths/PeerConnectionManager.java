@@ -1,8 +1,5 @@
 package io.wgfabric.agent.internal.paths;
 
-import java.math.BigInteger;
-import io.wgfabric.api.net.Prefix;
-import java.util.concurrent.ThreadLocalRandom;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.wgfabric.agent.internal.host.PortSharing;
@@ -13,6 +10,7 @@ import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
@@ -25,6 +23,7 @@ import io.wgfabric.protocol.internal.udp.UdpSocket;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.math.BigInteger;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -34,6 +33,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -53,8 +53,8 @@ import org.jspecify.annotations.Nullable;
 public final class PeerConnectionManager implements AutoCloseable {
     private static final Logger LOGGER = System.getLogger(PeerConnectionManager.class.getName());
 
-/** The proxies share one port, and have random addresses in this range. It is too large for a local user to occupy. */
-private static final Prefix PROXY_ADDRESSES = Prefix.parse("127.64.0.0/10");
+    /** The proxies share one port, and have random addresses in this range. It is too large for a local user to occupy. */
+    private static final Prefix PROXY_ADDRESSES = Prefix.parse("127.64.0.0/10");
 
     private static final Address LOOPBACK = Address.parse("127.0.0.1");
 
@@ -107,7 +107,7 @@ private static final Prefix PROXY_ADDRESSES = Prefix.parse("127.64.0.0/10");
 
     private volatile List<RelayStatus> relayStatus = List.of();
     private volatile String lastError = "";
-private int proxyPort;
+    private int proxyPort;
     private int activeCount;
     private boolean isBehindNat;
 
@@ -195,9 +195,11 @@ private int proxyPort;
     }
 
     /** Returns why the last connection that could not be created failed. */
-String lastError() { return lastError; }
+    String lastError() {
+        return lastError;
+    }
 
-public List<RelayStatus> relayStatus() {
+    public List<RelayStatus> relayStatus() {
         return relayStatus;
     }
 
@@ -249,7 +251,9 @@ public List<RelayStatus> relayStatus() {
                     update -> Objects.requireNonNull(slot.peers().get(RelayFrame.bits(update.peer())))
                             .observe(update.entry(), update.isLive())));
         }
-        return updates.stream().filter(update -> slot.handles().containsKey(update.peer())).collect(Collectors.toMap(
+        return updates.stream()
+                .filter(update -> slot.handles().containsKey(update.peer()))
+                .collect(Collectors.toMap(
                         Update::peer,
                         update -> Objects.requireNonNull(slot.handles().get(update.peer())).snapshot));
     }
@@ -259,9 +263,13 @@ public List<RelayStatus> relayStatus() {
         long bits = RelayFrame.bits(update.peer());
         Peer peer = slot.peers().get(bits);
         if (peer == null) {
-            try { peer = new Peer(slot, update.peer(), bits, update.config()); } catch (IOException e) {
-lastError = "cannot open a local UDP socket for the connection to node " + update.peer() + ": " + e.getMessage();
-return; }
+            try {
+                peer = new Peer(slot, update.peer(), bits, update.config());
+            } catch (IOException e) {
+                lastError = "cannot open a local UDP socket for the connection to node " + update.peer() + ": "
+                        + e.getMessage();
+                return;
+            }
             slot.peers().put(bits, peer);
             slot.handles().put(update.peer(), peer);
         }
@@ -318,8 +326,8 @@ return; }
             return UdpSocket.bind(loop, new InetSocketAddress(LOOPBACK.toInetAddress(), 0), receiver);
         }
         int offset = ThreadLocalRandom.current().nextInt(PROXY_ADDRESSES.size().intValueExact());
-Address address = PROXY_ADDRESSES.at(BigInteger.valueOf(offset));
-UdpSocket proxy = SharedPort.bind(loop, address.toInetAddress(), proxyPort, reservedPorts, receiver);
+        Address address = PROXY_ADDRESSES.at(BigInteger.valueOf(offset));
+        UdpSocket proxy = SharedPort.bind(loop, address.toInetAddress(), proxyPort, reservedPorts, receiver);
         proxyPort = proxy.port();
         return proxy;
     }
@@ -445,7 +453,11 @@ UdpSocket proxy = SharedPort.bind(loop, address.toInetAddress(), proxyPort, rese
         void onDirectMessage(StunMessage message, UdpSocket socket, InetSocketAddress sender) {
             Endpoint endpoint = Endpoint.of(sender);
             if (isCommitted && !endpoint.address().isLoopback()) {
-                connection.onStunMessage(message, new NetworkPath.Direct(endpoint), (response, isFresh) -> { if (isFresh) { replyEndpoint = endpoint; replySocket = socket; }
+                connection.onStunMessage(message, new NetworkPath.Direct(endpoint), (response, isFresh) -> {
+                    if (isFresh) {
+                        replyEndpoint = endpoint;
+                        replySocket = socket;
+                    }
                     socket.send(sender, response);
                 });
             }
@@ -458,7 +470,9 @@ UdpSocket proxy = SharedPort.bind(loop, address.toInetAddress(), proxyPort, rese
                 NetworkPath path = new NetworkPath.Relayed(relay);
                 StunMessage.parse(payload)
                         .ifPresent(message -> connection.onStunMessage(
-                                message, path, (response, isFresh) -> sendToPeer(path, Unpooled.wrappedBuffer(response))));
+                                message,
+                                path,
+                                (response, isFresh) -> sendToPeer(path, Unpooled.wrappedBuffer(response))));
             }
         }
 

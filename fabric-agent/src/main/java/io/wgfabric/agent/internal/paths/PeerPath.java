@@ -13,6 +13,6 @@ import org.jspecify.annotations.Nullable;
  * @param keepaliveSeconds 0 to disable keepalives
  */
 public record PeerPath(@Nullable Endpoint main, @Nullable Endpoint spare, boolean migrates, int keepaliveSeconds) {
-/** The path to a peer that this node cannot contact. The peer can still start a handshake. */
-static final PeerPath NONE = new PeerPath(null, null, false, 0);
+    /** The path to a peer that this node cannot contact. The peer can still start a handshake. */
+    static final PeerPath NONE = new PeerPath(null, null, false, 0);
 }

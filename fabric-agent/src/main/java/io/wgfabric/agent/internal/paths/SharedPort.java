@@ -25,7 +25,7 @@ final class SharedPort {
 
     private static final int PORT_COUNT = 4_000;
     private static final int FIRST_UNPRIVILEGED_PORT = 1_024;
-private static final int BIND_ATTEMPTS = 40;
+    private static final int BIND_ATTEMPTS = 40;
 
     private final UdpEventLoop loop;
     private final UdpSocket.Receiver receiver;
@@ -54,7 +54,7 @@ private static final int BIND_ATTEMPTS = 40;
         IOException failure = new IOException("no UDP port is free");
         for (int attempt = 0; attempt < BIND_ATTEMPTS; attempt++) {
             int lowest = attempt < BIND_ATTEMPTS / 2 ? FIRST_PORT : FIRST_UNPRIVILEGED_PORT;
-int port = attempt == 0 && preferredPort != 0
+            int port = attempt == 0 && preferredPort != 0
                     ? preferredPort
                     : ThreadLocalRandom.current().nextInt(lowest, FIRST_PORT + PORT_COUNT);
             try {

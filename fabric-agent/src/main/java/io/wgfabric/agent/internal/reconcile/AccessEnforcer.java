@@ -1,98 +1,111 @@
 package io.wgfabric.agent.internal.reconcile;
 
-import java.io.IOException;
+import io.wgfabric.agent.internal.firewall.PacketFilterStatus;
+import io.wgfabric.agent.internal.gateway.AgentlessDeviceGateway;
 import io.wgfabric.agent.internal.host.HostNetwork;
-import io.wgfabric.agent.internal.wireguard.WireGuardBackend;
-import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.agent.internal.paths.PathCoordinator;
+import io.wgfabric.agent.internal.wireguard.WireGuardBackend;
 import io.wgfabric.agent.internal.wireguard.WireGuardChange;
+import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import io.wgfabric.agent.internal.gateway.AgentlessDeviceGateway;
-import io.wgfabric.agent.internal.firewall.PacketFilterStatus;
-import java.util.List;
-import java.lang.System.Logger.Level;
-import java.lang.System.Logger;
-import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+
 /**
  * Makes removals and the access policy take effect, whatever else fails in a reconcile pass. If they cannot take effect,
  * it deletes the interfaces. Confined to the reconcile thread.
  */
 final class AccessEnforcer {
-private static final Logger LOGGER = System.getLogger(AccessEnforcer.class.getName());
+    private static final Logger LOGGER = System.getLogger(AccessEnforcer.class.getName());
 
-private final WireGuardBackend tunnel;
-private final HostNetwork host;
-private final AgentlessDeviceGateway gateway;
-private final PathCoordinator paths;
-private final Consumer<PacketFilterStatus> filterListener;
+    private final WireGuardBackend tunnel;
+    private final HostNetwork host;
+    private final AgentlessDeviceGateway gateway;
+    private final PathCoordinator paths;
+    private final Consumer<PacketFilterStatus> filterListener;
 
-/** The interfaces grant nothing beyond this netmap. Null while they may still have what a previous process left. */
-private @Nullable Netmap enforced;
+    /** The interfaces grant nothing beyond this netmap. Null while they may still have what a previous process left. */
+    private @Nullable Netmap enforced;
 
-AccessEnforcer(WireGuardBackend tunnel, HostNetwork host, AgentlessDeviceGateway gateway, PathCoordinator paths, Consumer<PacketFilterStatus> filterListener) {
-this.tunnel = tunnel; this.host = host; this.gateway = gateway; this.paths = paths; this.filterListener = filterListener;
-}
+    AccessEnforcer(
+            WireGuardBackend tunnel,
+            HostNetwork host,
+            AgentlessDeviceGateway gateway,
+            PathCoordinator paths,
+            Consumer<PacketFilterStatus> filterListener) {
+        this.tunnel = tunnel;
+        this.host = host;
+        this.gateway = gateway;
+        this.paths = paths;
+        this.filterListener = filterListener;
+    }
 
-/**
- * Removes peers and devices while the packet filter still has rules for them, and then updates the filter.
- *
- * @param removals the result of the {@link RevocationPlanner}
- * @return false if the interfaces were deleted, because the access policy cannot be enforced
- */
-boolean enforce(Netmap netmap, Member self, List<WireGuardChange> removals) throws IOException {
-if (!removals.isEmpty()) {
-tunnel.apply(removals);
-}
-gateway.removeStalePeers(netmap, self);
-PacketFilterStatus filter = host.applyPacketFilter(netmap, self);
-filterListener.accept(filter);
-if (filter.blocksTunnel()) {
-deleteInterfaces();
-}
-return !filter.blocksTunnel();
-}
+    /**
+     * Removes peers and devices while the packet filter still has rules for them, and then updates the filter.
+     *
+     * @param removals the result of the {@link RevocationPlanner}
+     * @return false if the interfaces were deleted, because the access policy cannot be enforced
+     */
+    boolean enforce(Netmap netmap, Member self, List<WireGuardChange> removals) throws IOException {
+        if (!removals.isEmpty()) {
+            tunnel.apply(removals);
+        }
+        gateway.removeStalePeers(netmap, self);
+        PacketFilterStatus filter = host.applyPacketFilter(netmap, self);
+        filterListener.accept(filter);
+        if (filter.blocksTunnel()) {
+            deleteInterfaces();
+        }
+        return !filter.blocksTunnel();
+    }
 
-/** Records that the interfaces and the packet filter match a netmap. */
-void markEnforced(Netmap netmap) {
-enforced = netmap;
-}
+    /** Records that the interfaces and the packet filter match a netmap. */
+    void markEnforced(Netmap netmap) {
+        enforced = netmap;
+    }
 
-/** Takes away what a failed pass has left, such as a peer's previous key or a route that has moved. Never throws. */
-void enforceAfterFailure(Netmap netmap, Member self) {
-if (enforced != null && !RevocationPlanner.mayRevoke(enforced, netmap)) {
-// The pass may have added some of the new nodes.
-enforced = netmap;
-return;
-}
-try {
-var unused = enforce(netmap, self, RevocationPlanner.removeAllUnauthorized(netmap, self, tunnel.read()));
-enforced = netmap;
-} catch (IOException | RuntimeException e) {
-// An interrupt means that the agent is stopping, which must leave the tunnels up.
-if (!Thread.currentThread().isInterrupted()) {
-failClosed(netmap, e);
-}
-}
-}
+    /** Takes away what a failed pass has left, such as a peer's previous key or a route that has moved. Never throws. */
+    void enforceAfterFailure(Netmap netmap, Member self) {
+        if (enforced != null && !RevocationPlanner.mayRevoke(enforced, netmap)) {
+            // The pass may have added some of the new nodes.
+            enforced = netmap;
+            return;
+        }
+        try {
+            var unused = enforce(netmap, self, RevocationPlanner.removeAllUnauthorized(netmap, self, tunnel.read()));
+            enforced = netmap;
+        } catch (IOException | RuntimeException e) {
+            // An interrupt means that the agent is stopping, which must leave the tunnels up.
+            if (!Thread.currentThread().isInterrupted()) {
+                failClosed(netmap, e);
+            }
+        }
+    }
 
-private void failClosed(Netmap netmap, Exception cause) {
-LOGGER.log(Level.ERROR, "Deleting the interfaces, because removals or the access policy cannot be applied: {0}", cause.getMessage());
-try {
-deleteInterfaces();
-enforced = netmap;
-} catch (IOException | RuntimeException e) {
-LOGGER.log(Level.ERROR, "Cannot delete the interfaces: {0}", e.getMessage());
-enforced = null;
-}
-}
+    private void failClosed(Netmap netmap, Exception cause) {
+        LOGGER.log(
+                Level.ERROR,
+                "Deleting the interfaces, because removals or the access policy cannot be applied: {0}",
+                cause.getMessage());
+        try {
+            deleteInterfaces();
+            enforced = netmap;
+        } catch (IOException | RuntimeException e) {
+            LOGGER.log(Level.ERROR, "Cannot delete the interfaces: {0}", e.getMessage());
+            enforced = null;
+        }
+    }
 
-void deleteInterfaces() throws IOException {
-paths.suspend();
-try {
-tunnel.tearDown();
-} finally {
-gateway.tearDown();
-}
-}
+    void deleteInterfaces() throws IOException {
+        paths.suspend();
+        try {
+            tunnel.tearDown();
+        } finally {
+            gateway.tearDown();
+        }
+    }
 }

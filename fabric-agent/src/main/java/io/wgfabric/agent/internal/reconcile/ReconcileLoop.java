@@ -1,12 +1,8 @@
 package io.wgfabric.agent.internal.reconcile;
 
-import io.wgfabric.agent.internal.wireguard.PortInUseException;
-import io.wgfabric.agent.internal.wireguard.WireGuardChange;
-import java.util.stream.Stream;
 import io.wgfabric.agent.internal.desired.DesiredTunnelStateFactory;
 import io.wgfabric.agent.internal.desired.RouteConfigFactory;
 import io.wgfabric.agent.internal.dns.DnsConfigurator;
-import io.wgfabric.agent.internal.firewall.PacketFilterStatus;
 import io.wgfabric.agent.internal.gateway.AgentlessDeviceGateway;
 import io.wgfabric.agent.internal.heartbeat.HealthFile;
 import io.wgfabric.agent.internal.heartbeat.ReconcileStatus;
@@ -30,16 +26,17 @@ import io.wgfabric.agent.internal.underlay.MtuCalculator;
 import io.wgfabric.agent.internal.underlay.RoamingDetector;
 import io.wgfabric.agent.internal.wireguard.DesiredWireGuardState;
 import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
+import io.wgfabric.agent.internal.wireguard.PortInUseException;
 import io.wgfabric.agent.internal.wireguard.ReconcilePlan;
 import io.wgfabric.agent.internal.wireguard.Reconciler;
 import io.wgfabric.agent.internal.wireguard.RouteConfig;
 import io.wgfabric.agent.internal.wireguard.WireGuardBackend;
+import io.wgfabric.agent.internal.wireguard.WireGuardChange;
 import io.wgfabric.agent.internal.wireguard.WireGuardChange.PeerChange;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.internal.net.TunnelPath;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
@@ -59,6 +56,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -76,10 +74,14 @@ public final class ReconcileLoop {
     private record Pass(
             Netmap netmap, Member self, @Nullable PeerSubset subset, ObservedWireGuardState actual, Instant now) {
         boolean isFull() {
-            return subset == null; }
+            return subset == null;
+        }
 
-/** Returns false if only keys or paths have changed. */
-boolean affectsHost() { return subset == null || subset.affectsHost(); } }
+        /** Returns false if only keys or paths have changed. */
+        boolean affectsHost() {
+            return subset == null || subset.affectsHost();
+        }
+    }
 
     private final LocalNodeStore store;
     private final IdentityStore.Identity identity;
@@ -98,8 +100,8 @@ boolean affectsHost() { return subset == null || subset.affectsHost(); } }
     private final ChangedPeerTracker scope;
     private final PresharedKeyCache pskCache;
     private final PathCoordinator paths;
-private final AccessEnforcer enforcer;
-private final ListenPortSelector ports;
+    private final AccessEnforcer enforcer;
+    private final ListenPortSelector ports;
 
     private final ImportedServerDetector importedServer;
     private final RoamingDetector roaming = new RoamingDetector();
@@ -151,7 +153,9 @@ private final ListenPortSelector ports;
         scope = new ChangedPeerTracker(() -> tunnel.counters()
                 .map(packets -> new ChangedPeerTracker.ActivityCounters(packets, DnsConfigurator.resolverVersion())));
         importedServer = new ImportedServerDetector(identity.interfaceName());
-        this.paths = paths; enforcer = new AccessEnforcer(tunnel, host, gateway, paths, reporter::setFilterStatus); ports = new ListenPortSelector(identity);
+        this.paths = paths;
+        enforcer = new AccessEnforcer(tunnel, host, gateway, paths, reporter::setFilterStatus);
+        ports = new ListenPortSelector(identity);
 
         pskCache = new PresharedKeyCache(store, client, identity.node(), reportExecutor, this::requestFullPass);
     }
@@ -209,135 +213,153 @@ private final ListenPortSelector ports;
                 isGateway ? ReconcileScheduler.min(delay, receiver.timing().failoverHeartbeatInterval()) : delay);
     }
 
-/** Runs one reconcile pass and returns the delay before the next one. A failure is reported and retried. */
-public Duration reconcile() {
-Netmap netmap = receiver.netmap();
-Member self = netmap == null ? null : netmap.member(identity.node()).orElse(null);
-try {
-if (receiver.isQuarantined()) {
-passFailure = "the node is quarantined or pending approval";
-enforcer.deleteInterfaces();
-scope.requestFullPass();
-return ReconcileScheduler.RESYNC_INTERVAL;
-}
-if (netmap == null || self == null) {
-passFailure = "the node has not received its configuration";
-return ReconcileScheduler.RESYNC_INTERVAL;
-}
-gateway.syncKeys(netmap, self);
-netmap = importedServer.restrict(netmap);
-Duration delay = runPass(netmap, ports.withLocalPorts(self));
-reporter.setReconcileError(partialFailure());
-return delay;
-} catch (IOException | RuntimeException e) {
-// This is the only thread that reconciles the tunnels, so it must survive a failed pass.
-reportFailure(e);
-scope.requestFullPass();
-if (netmap != null && self != null) {
-enforcer.enforceAfterFailure(netmap, self);
-if (e instanceof PortInUseException inUse) { ports.onPortInUse(inUse.port(), self.endpoints()); }
-}
-return ReconcileScheduler.RETRY_DELAY;
-}
-}
+    /** Runs one reconcile pass and returns the delay before the next one. A failure is reported and retried. */
+    public Duration reconcile() {
+        Netmap netmap = receiver.netmap();
+        Member self = netmap == null ? null : netmap.member(identity.node()).orElse(null);
+        try {
+            if (receiver.isQuarantined()) {
+                passFailure = "the node is quarantined or pending approval";
+                enforcer.deleteInterfaces();
+                scope.requestFullPass();
+                return ReconcileScheduler.RESYNC_INTERVAL;
+            }
+            if (netmap == null || self == null) {
+                passFailure = "the node has not received its configuration";
+                return ReconcileScheduler.RESYNC_INTERVAL;
+            }
+            gateway.syncKeys(netmap, self);
+            netmap = importedServer.restrict(netmap);
+            Duration delay = runPass(netmap, ports.withLocalPorts(self));
+            reporter.setReconcileError(partialFailure());
+            return delay;
+        } catch (IOException | RuntimeException e) {
+            // This is the only thread that reconciles the tunnels, so it must survive a failed pass.
+            reportFailure(e);
+            scope.requestFullPass();
+            if (netmap != null && self != null) {
+                enforcer.enforceAfterFailure(netmap, self);
+                if (e instanceof PortInUseException inUse) {
+                    ports.onPortInUse(inUse.port(), self.endpoints());
+                }
+            }
+            return ReconcileScheduler.RETRY_DELAY;
+        }
+    }
 
-private void reportFailure(Exception failure) {
-String message = String.valueOf(failure.getMessage());
-if (failure instanceof NetworkConfigException || failure instanceof IOException) {
-LOGGER.log(Level.ERROR, message);
-} else {
-LOGGER.log(Level.ERROR, "Failed to reconcile the interfaces; retrying", failure);
-message = "the agent failed to reconcile the interfaces; see its log";
-}
-if (failure instanceof NetworkConfigException) { reporter.health().onBackendFailure(message); }
-passFailure = message;
-reporter.setReconcileError(message);
-}
+    private void reportFailure(Exception failure) {
+        String message = String.valueOf(failure.getMessage());
+        if (failure instanceof NetworkConfigException || failure instanceof IOException) {
+            LOGGER.log(Level.ERROR, message);
+        } else {
+            LOGGER.log(Level.ERROR, "Failed to reconcile the interfaces; retrying", failure);
+            message = "the agent failed to reconcile the interfaces; see its log";
+        }
+        if (failure instanceof NetworkConfigException) {
+            reporter.health().onBackendFailure(message);
+        }
+        passFailure = message;
+        reporter.setReconcileError(message);
+    }
 
-/** Returns the error of a step that failed without ending the pass, or null. */
-private @Nullable String partialFailure() {
-return Stream.of(paths.connectionError(), gateway.error(), lastRoutingError).filter(error -> !error.isEmpty()).findFirst().orElse(null);
-}
+    /** Returns the error of a step that failed without ending the pass, or null. */
+    private @Nullable String partialFailure() {
+        return Stream.of(paths.connectionError(), gateway.error(), lastRoutingError)
+                .filter(error -> !error.isEmpty())
+                .findFirst()
+                .orElse(null);
+    }
 
-private Duration runPass(Netmap netmap, Member self) throws IOException {
-boolean idle = paths.isIdle() && reportedIdle && partialFailure() == null;
-PeerSubset subset = scope.next(netmap, self, paths.takeUnsettled(netmap), idle, clock.nanoTime());
-if (subset != null && subset.idle()) {
-paths.reportRelayChange(clock.instant());
-// Another program may have rewritten the hosts file.
-host.updateNames(netmap);
-scope.markConverged(netmap);
-return scope.untilResync(clock.nanoTime());
-}
-Pass pass = enforce(observe(netmap, self, subset));
-if (pass == null) {
-passFailure = "the access policy cannot be enforced";
-reporter.report(netmap, ReconcileStatus.withoutTunnels(netmap.stateVersion(), clock.instant()));
-return ReconcileScheduler.RESYNC_INTERVAL;
-}
-pass = selectPaths(pass);
-DesiredWireGuardState desired = desiredState(pass);
-ReconcilePlan plan = plan(pass, desired);
-apply(pass, desired, plan);
-enforcer.markEnforced(netmap);
-passFailure = null;
-boolean progressed = report(pass, plan);
-return scheduleNext(pass, desired, plan, progressed);
-}
+    private Duration runPass(Netmap netmap, Member self) throws IOException {
+        boolean idle = paths.isIdle() && reportedIdle && partialFailure() == null;
+        PeerSubset subset = scope.next(netmap, self, paths.takeUnsettled(netmap), idle, clock.nanoTime());
+        if (subset != null && subset.idle()) {
+            paths.reportRelayChange(clock.instant());
+            // Another program may have rewritten the hosts file.
+            host.updateNames(netmap);
+            scope.markConverged(netmap);
+            return scope.untilResync(clock.nanoTime());
+        }
+        Pass pass = enforce(observe(netmap, self, subset));
+        if (pass == null) {
+            passFailure = "the access policy cannot be enforced";
+            reporter.report(netmap, ReconcileStatus.withoutTunnels(netmap.stateVersion(), clock.instant()));
+            return ReconcileScheduler.RESYNC_INTERVAL;
+        }
+        pass = selectPaths(pass);
+        DesiredWireGuardState desired = desiredState(pass);
+        ReconcilePlan plan = plan(pass, desired);
+        apply(pass, desired, plan);
+        enforcer.markEnforced(netmap);
+        passFailure = null;
+        boolean progressed = report(pass, plan);
+        return scheduleNext(pass, desired, plan, progressed);
+    }
 
+    /** Reads the WireGuard state of the peers in the subset. Reads all peers if it is null, or during a key rotation. */
+    private Pass observe(Netmap netmap, Member self, @Nullable PeerSubset subset) {
+        if (subset != null) {
+            // New peers have no entries to read, and userspace WireGuard can only dump all peers at once.
+            boolean allNew = subset.removed().isEmpty()
+                    && subset.evaluated().members().stream()
+                            .noneMatch(peer -> paths.selected().containsKey(peer.id()));
+            ObservedWireGuardState actual =
+                    allNew && cachedLinks != null ? cachedLinks : tunnel.read(subset.keys(subset.evaluated()));
+            if (actual.main().exists() && !actual.spare().exists()) {
+                return new Pass(netmap, self, subset, actual, clock.instant());
+            }
+        }
+        return new Pass(netmap, self, null, tunnel.read(), clock.instant());
+    }
 
-/** Reads the WireGuard state of the peers in the subset. Reads all peers if it is null, or during a key rotation. */
-private Pass observe(Netmap netmap, Member self, @Nullable PeerSubset subset) {
-if (subset != null) {
-// New peers have no entries to read, and userspace WireGuard can only dump all peers at once.
-boolean allNew = subset.removed().isEmpty() && subset.evaluated().members().stream().noneMatch(peer -> paths.selected().containsKey(peer.id()));
-ObservedWireGuardState actual = allNew && cachedLinks != null ? cachedLinks : tunnel.read(subset.keys(subset.evaluated()));
-if (actual.main().exists() && !actual.spare().exists()) {
-return new Pass(netmap, self, subset, actual, clock.instant());
-}
-}
-return new Pass(netmap, self, null, tunnel.read(), clock.instant());
-}
+    /**
+     * Removes former peers and updates the packet filter. No packet from a new peer thus arrives before its rules are in
+     * place.
+     *
+     * @return the pass without the removed entries, or null if the interfaces were deleted
+     */
+    private @Nullable Pass enforce(Pass pass) throws IOException {
+        if (!pass.affectsHost()) {
+            return pass;
+        }
+        PeerSubset subset = pass.subset();
+        if (subset == null) {
+            host.observe();
+        }
+        List<WireGuardChange> removals = RevocationPlanner.removeFormerPeers(
+                subset == null ? pass.netmap() : subset.evaluated(), pass.self(), pass.actual());
+        if (enforcer.enforce(pass.netmap(), pass.self(), removals)) {
+            return removals.isEmpty() ? pass : observe(pass.netmap(), pass.self(), subset);
+        }
+        if (subset == null) {
+            applyLeakGuardAndRoutes(routeConfig(pass, desiredState(pass)));
+        }
+        return null;
+    }
 
-/**
- * Removes former peers and updates the packet filter. No packet from a new peer thus arrives before its rules are in
- * place.
- *
- * @return the pass without the removed entries, or null if the interfaces were deleted
- */
-private @Nullable Pass enforce(Pass pass) throws IOException {
-if (!pass.affectsHost()) { return pass; }
-PeerSubset subset = pass.subset();
-if (subset == null) { host.observe(); }
-List<WireGuardChange> removals = RevocationPlanner.removeFormerPeers(subset == null ? pass.netmap() : subset.evaluated(), pass.self(), pass.actual());
-if (enforcer.enforce(pass.netmap(), pass.self(), removals)) {
-return removals.isEmpty() ? pass : observe(pass.netmap(), pass.self(), subset);
-}
-if (subset == null) { applyLeakGuardAndRoutes(routeConfig(pass, desiredState(pass))); }
-return null;
-}
-
-/** Selects the keys and the path for each peer of a pass. Returns a full pass if a change also affects other peers. */
-private Pass selectPaths(Pass pass) throws IOException {
-Netmap netmap = pass.netmap();
-PeerSubset subset = pass.subset();
-if (subset != null) {
-pskCache.sync(netmap, pass.self());
-Set<NodeId> departed = subset.removed().stream().map(Member::id).filter(id -> netmap.member(id).isEmpty()).collect(Collectors.toSet());
-boolean affectsOthers = paths.select(pathInput(pass), subset.evaluated().members(), departed);
-return affectsOthers ? selectPaths(observe(netmap, pass.self(), null)) : pass;
-}
-rotator.advance(pass.self(), pass.actual());
-pskCache.sync(netmap, pass.self());
-paths.selectAll(pathInput(pass));
-reporter.health().setPortSharingError(paths.portSharingError());
-InterfaceSnapshot observed = new InterfaceSnapshot(netmap, pass.actual(), pass.now());
-snapshot = observed;
-handleRoaming(observed);
-return pass;
-}
-
-
+    /** Selects the keys and the path for each peer of a pass. Returns a full pass if a change also affects other peers. */
+    private Pass selectPaths(Pass pass) throws IOException {
+        Netmap netmap = pass.netmap();
+        PeerSubset subset = pass.subset();
+        if (subset != null) {
+            pskCache.sync(netmap, pass.self());
+            Set<NodeId> departed = subset.removed().stream()
+                    .map(Member::id)
+                    .filter(id -> netmap.member(id).isEmpty())
+                    .collect(Collectors.toSet());
+            boolean affectsOthers =
+                    paths.select(pathInput(pass), subset.evaluated().members(), departed);
+            return affectsOthers ? selectPaths(observe(netmap, pass.self(), null)) : pass;
+        }
+        rotator.advance(pass.self(), pass.actual());
+        pskCache.sync(netmap, pass.self());
+        paths.selectAll(pathInput(pass));
+        reporter.health().setPortSharingError(paths.portSharingError());
+        InterfaceSnapshot observed = new InterfaceSnapshot(netmap, pass.actual(), pass.now());
+        snapshot = observed;
+        handleRoaming(observed);
+        return pass;
+    }
 
     private PathInput pathInput(Pass pass) {
         WireGuardKeys keys = rotator.keys();
@@ -413,12 +435,17 @@ return pass;
         Member self = pass.self();
         ObservedWireGuardState actual = pass.actual();
         if (!pass.isFull()) {
-tunnel.apply(plan.changes()); paths.commit();
-if (pass.affectsHost()) { host.updateNames(netmap); }
-return;
-}
-if (!plan.changes().isEmpty()) { scheduler.markUrgent(); }
-RouteConfig routeConfig = routeConfig(pass, desired);
+            tunnel.apply(plan.changes());
+            paths.commit();
+            if (pass.affectsHost()) {
+                host.updateNames(netmap);
+            }
+            return;
+        }
+        if (!plan.changes().isEmpty()) {
+            scheduler.markUrgent();
+        }
+        RouteConfig routeConfig = routeConfig(pass, desired);
         if (actual.main().publicKey() == null) {
             applyLeakGuardAndRoutes(routeConfig);
         }
@@ -440,7 +467,6 @@ RouteConfig routeConfig = routeConfig(pass, desired);
         gateway.reconcile(netmap, self, desired.mtu(), networks);
         host.reconcile(netmap, self, networks.hasHostInterface());
     }
-
 
     private RouteConfig routeConfig(Pass pass, DesiredWireGuardState desired) {
         return routing.create(

@@ -6,7 +6,6 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.protocol.internal.crypto.PresharedKey;
 import java.time.Instant;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -219,13 +218,12 @@ final class InterfaceDiff {
                 slot, key.privateKey(), key.listenPort(), List.copyOf(desiredPeers.values()));
     }
 
-
     void removeStalePeers(List<WireGuardChange> changes) {
         if (rekeys) {
             return;
         }
         for (PublicKey peerKey : actual.peers().keySet()) {
-            if (!desiredPeers.containsKey(peerKey) ) {
+            if (!desiredPeers.containsKey(peerKey)) {
                 changes.add(new WireGuardChange.RemovePeer(slot, peerKey));
             }
         }

@@ -46,7 +46,7 @@ public final class Reconciler {
             diffs.add(new InterfaceDiff(SPARE, desired, spare, actual.spare(), assignment, now));
         }
         List<WireGuardChange> changes = new ArrayList<>();
-        
+
         diffs.forEach(diff -> diff.setUpLink(changes));
         diffs.forEach(diff -> diff.setInitialKey(changes));
         diffs.forEach(diff -> diff.addPeers(changes));

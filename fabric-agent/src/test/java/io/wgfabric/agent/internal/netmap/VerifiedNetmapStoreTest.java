@@ -2,6 +2,8 @@ package io.wgfabric.agent.internal.netmap;
 
 import static io.wgfabric.agent.internal.TestFixtures.assertFailsWith;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.wgfabric.api.common.ClusterId;
@@ -63,6 +65,20 @@ class VerifiedNetmapStoreTest {
 
     private static StateVersion version(long epoch, long revision) {
         return new StateVersion(epoch, new Revision(revision));
+    }
+
+    @Test
+    void acceptsNetmapThatCannotBeStoredAndStoresItLater() throws IOException {
+        VerifiedNetmapStore netmapStore = netmapStore();
+        Path obstacle = Files.createDirectories(directory.resolve("netmap.jws.new/obstacle"));
+
+        assertEquals(version(1, 7), netmapStore.accept(netmap(1, 7)).stateVersion());
+        assertNotNull(netmapStore.storageError());
+
+        Files.delete(obstacle);
+        netmapStore.flush();
+        assertNull(netmapStore.storageError());
+        assertEquals(version(1, 7), netmapStore().latestVersion());
     }
 
     @Test

@@ -1,7 +1,7 @@
 package io.wgfabric.agent.internal.paths;
 
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.Bytes;
@@ -157,8 +157,9 @@ class PeerConnectionSimulationTest {
     void handshakeCompletesAlthoughTheInitiatorsAgentStalls() {
         SimulatedTunnel tunnel = tunnel(Network.OPEN, 1);
         tunnel.directDelay = 20;
-// The agents exchange their nonces when they first meet.
-tunnel.a.connection.announce(); tunnel.run(100);
+        // The agents exchange their nonces when they first meet.
+        tunnel.a.connection.announce();
+        tunnel.run(100);
         tunnel.a.send();
         tunnel.run(10);
         tunnel.a.agentRuns = false;
@@ -215,54 +216,64 @@ tunnel.a.connection.announce(); tunnel.run(100);
     @Test
     void ignoresCheckSignedWithAnotherKey() {
         SimulatedTunnel tunnel = tunnel(Network.OPEN, 1);
-        var check =
-                new ConnectivityCheck(StunMessage.REQUEST, StunMessage.newTransaction(), ReplayGuard.Sequence.NONE, ReplayGuard.Sequence.NONE, ConnectivityCheck.Purpose.FAILOVER, null, false);
+        var check = new ConnectivityCheck(
+                StunMessage.REQUEST,
+                StunMessage.newTransaction(),
+                ReplayGuard.Sequence.NONE,
+                ReplayGuard.Sequence.NONE,
+                ConnectivityCheck.Purpose.FAILOVER,
+                null,
+                false);
         StunMessage forged = StunMessage.parse(check.encode(NodeId.of(2), NodeId.of(1), Bytes.sha256()))
                 .orElseThrow();
         List<byte[]> responses = new ArrayList<>();
 
-        tunnel.a.connection.onStunMessage(forged, new NetworkPath.Relayed(NodeId.of(9)), (response, isFresh) -> responses.add(response));
+        tunnel.a.connection.onStunMessage(
+                forged, new NetworkPath.Relayed(NodeId.of(9)), (response, isFresh) -> responses.add(response));
 
         assertEquals(List.of(), responses);
         assertEquals(PathPhase.IDLE, tunnel.a.phase());
     }
 
-@ParameterizedTest
-@ValueSource(booleans = {false, true})
-void replayedChecksChangeNothing(boolean receiverRestarts) {
-SimulatedTunnel tunnel = tunnel(Network.OPEN, 1);
-stream(tunnel, 200, 3_000);
-tunnel.a.acceptsDirect = false;
-stream(tunnel, 200, 5_000);
-tunnel.a.acceptsDirect = true;
-stream(tunnel, 200, 15_000);
-tunnel.run(60_000);
-int packets = tunnel.packetsSent;
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void replayedChecksChangeNothing(boolean receiverRestarts) {
+        SimulatedTunnel tunnel = tunnel(Network.OPEN, 1);
+        stream(tunnel, 200, 3_000);
+        tunnel.a.acceptsDirect = false;
+        stream(tunnel, 200, 5_000);
+        tunnel.a.acceptsDirect = true;
+        stream(tunnel, 200, 15_000);
+        tunnel.run(60_000);
+        int packets = tunnel.packetsSent;
 
-for (var sender : List.of(tunnel.a, tunnel.b)) {
-var receiver = sender.equals(tunnel.a) ? tunnel.b : tunnel.a;
-if (receiverRestarts) { receiver.restartAgent(); }
-PathState before = receiver.connection.state();
-assertTrue(sender.sentChecks.size() > 10);
-for (StunMessage recorded : List.copyOf(sender.sentChecks)) {
-receiver.connection.onStunMessage(recorded, new NetworkPath.Relayed(NodeId.of(9)), (response, isFresh) -> assertFalse(isFresh));
-}
-assertEquals(before, receiver.connection.state());
-}
-assertEquals(packets, tunnel.packetsSent);
-}
+        for (var sender : List.of(tunnel.a, tunnel.b)) {
+            var receiver = sender.equals(tunnel.a) ? tunnel.b : tunnel.a;
+            if (receiverRestarts) {
+                receiver.restartAgent();
+            }
+            PathState before = receiver.connection.state();
+            assertTrue(sender.sentChecks.size() > 10);
+            for (StunMessage recorded : List.copyOf(sender.sentChecks)) {
+                receiver.connection.onStunMessage(
+                        recorded, new NetworkPath.Relayed(NodeId.of(9)), (response, isFresh) -> assertFalse(isFresh));
+            }
+            assertEquals(before, receiver.connection.state());
+        }
+        assertEquals(packets, tunnel.packetsSent);
+    }
 
-@ParameterizedTest
-@EnumSource
-void connectsAfterEitherAgentRestarts(Network network) {
-for (int seed = 0; seed < SEEDS / 10; seed++) {
-SimulatedTunnel tunnel = tunnel(network, seed);
-tunnel.a.send();
-tunnel.run(60_000);
-(seed % 2 == 0 ? tunnel.a : tunnel.b).restartAgent();
-tunnel.a.send();
-tunnel.run(1_000);
-assertEquals(Set.of(1, 2), tunnel.b.received.keySet(), "seed " + seed);
-}
-}
+    @ParameterizedTest
+    @EnumSource
+    void connectsAfterEitherAgentRestarts(Network network) {
+        for (int seed = 0; seed < SEEDS / 10; seed++) {
+            SimulatedTunnel tunnel = tunnel(network, seed);
+            tunnel.a.send();
+            tunnel.run(60_000);
+            (seed % 2 == 0 ? tunnel.a : tunnel.b).restartAgent();
+            tunnel.a.send();
+            tunnel.run(1_000);
+            assertEquals(Set.of(1, 2), tunnel.b.received.keySet(), "seed " + seed);
+        }
+    }
 }

@@ -1,6 +1,5 @@
 package io.wgfabric.agent.internal.paths;
 
-import java.util.function.Supplier;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
@@ -20,6 +19,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Semaphore;
+import java.util.function.Supplier;
 
 /**
  * Two {@link PeerConnection}s on a simulated clock and network, each with a model of WireGuard. The model has the
@@ -80,15 +80,15 @@ final class SimulatedTunnel {
 
     final class End implements PeerConnection.Environment {
         PeerConnection connection;
-private final Supplier<PeerConnection> agent;
+        private final Supplier<PeerConnection> agent;
 
         /** The time at which each of the peer's packets arrived. */
         final Map<Integer, Long> received = new TreeMap<>();
 
         /** The checks and responses that this end has sent. */
-final List<StunMessage> sentChecks = new ArrayList<>();
+        final List<StunMessage> sentChecks = new ArrayList<>();
 
-boolean overloaded;
+        boolean overloaded;
         boolean agentRuns = true;
         boolean acceptsDirect = true;
 
@@ -114,13 +114,16 @@ boolean overloaded;
         End(int number, int peer, PrivateKey key, PublicKey peerKey) {
             peerEndpoint = endpoint(peer);
             var config = new PeerConnection.Config(key, peerKey, List.of(peerEndpoint), peerEndpoint);
-            agent = () -> new PeerConnection(NodeId.of(number), NodeId.of(peer), config, this, new Semaphore(1_000)); connection = agent.get();
+            agent = () -> new PeerConnection(NodeId.of(number), NodeId.of(peer), config, this, new Semaphore(1_000));
+            connection = agent.get();
             after(0, this::resync);
         }
 
-        void restartAgent() { connection = agent.get(); }
+        void restartAgent() {
+            connection = agent.get();
+        }
 
-private End peer() {
+        private End peer() {
             return equals(a) ? b : a;
         }
 
@@ -229,7 +232,8 @@ private End peer() {
 
         @Override
         public void sendToPeer(NetworkPath path, ByteBuf packet) {
-            packetsSent++; StunMessage.parse(packet.copy()).ifPresent(sentChecks::add);
+            packetsSent++;
+            StunMessage.parse(packet.copy()).ifPresent(sentChecks::add);
             ByteBuf copy = packet.copy();
             if (path instanceof NetworkPath.Direct) {
                 lastDirectSend = now;
@@ -255,7 +259,9 @@ private End peer() {
                 StunMessage.parse(packet)
                         .ifPresentOrElse(
                                 message -> connection.onStunMessage(
-                                        message, path, (response, isFresh) -> sendToPeer(path, Unpooled.wrappedBuffer(response))),
+                                        message,
+                                        path,
+                                        (response, isFresh) -> sendToPeer(path, Unpooled.wrappedBuffer(response))),
                                 () -> connection.onRelayedPacket(packet));
             }
         }

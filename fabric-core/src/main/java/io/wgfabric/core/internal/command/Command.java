@@ -193,8 +193,9 @@ public sealed interface Command {
      * mesh is requested while tenants exist.
      */
     record SetMeshSettings(MeshSettings settings, @Nullable String ifMatch) implements Command {
-public SetMeshSettings(MeshSettings settings) { this(settings, null); }
-
+        public SetMeshSettings(MeshSettings settings) {
+            this(settings, null);
+        }
 
         public SetMeshSettings {
             Objects.requireNonNull(settings);
@@ -218,9 +219,14 @@ public SetMeshSettings(MeshSettings settings) { this(settings, null); }
      * @param sameSite whether routes that overlap those of other nodes lead to the same site. This node
      *     then becomes a standby for any route that another node actively serves
      */
-    record ApproveRoutes(NodeId node, List<Prefix> routes, boolean sameSite, @Nullable String ifMatch) implements Command {
-public ApproveRoutes(NodeId node, List<Prefix> routes, boolean sameSite) { this(node, routes, sameSite, null); }
-
+    record ApproveRoutes(
+            NodeId node,
+            List<Prefix> routes,
+            boolean sameSite,
+            @Nullable String ifMatch) implements Command {
+        public ApproveRoutes(NodeId node, List<Prefix> routes, boolean sameSite) {
+            this(node, routes, sameSite, null);
+        }
 
         public ApproveRoutes {
             Objects.requireNonNull(node);
@@ -274,9 +280,11 @@ public ApproveRoutes(NodeId node, List<Prefix> routes, boolean sameSite) { this(
      * @param tags the complete new set: at most {@code ClusterLimits.MAX_TAGS} tags, each 1 to {@code
      *     ClusterLimits.MAX_TAG_LENGTH} printable ASCII characters without spaces
      */
-    record TagNode(NodeId node, SortedSet<String> tags, @Nullable String ifMatch) implements Command {
-public TagNode(NodeId node, SortedSet<String> tags) { this(node, tags, null); }
-
+    record TagNode(
+            NodeId node, SortedSet<String> tags, @Nullable String ifMatch) implements Command {
+        public TagNode(NodeId node, SortedSet<String> tags) {
+            this(node, tags, null);
+        }
 
         public TagNode {
             Objects.requireNonNull(node);
@@ -289,10 +297,13 @@ public TagNode(NodeId node, SortedSet<String> tags) { this(node, tags, null); }
      *
      * @param mergeTenants whether to accept a change that connects tenants or removes the rules of a tenant
      */
-    record SetPolicy(@Nullable AccessPolicy policy, boolean mergeTenants, @Nullable String ifMatch) implements Command {
-public SetPolicy(@Nullable AccessPolicy policy, boolean mergeTenants) { this(policy, mergeTenants, null); }
-
-
+    record SetPolicy(
+            @Nullable AccessPolicy policy,
+            boolean mergeTenants,
+            @Nullable String ifMatch) implements Command {
+        public SetPolicy(@Nullable AccessPolicy policy, boolean mergeTenants) {
+            this(policy, mergeTenants, null);
+        }
 
         /** Creates a command that is rejected if it would merge tenants. */
         public SetPolicy(@Nullable AccessPolicy policy) {

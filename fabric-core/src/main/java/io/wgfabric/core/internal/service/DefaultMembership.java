@@ -1,6 +1,5 @@
 package io.wgfabric.core.internal.service;
 
-import io.wgfabric.core.internal.state.EntityTags;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.TokenInfo;
 import io.wgfabric.api.common.Bytes;
@@ -25,6 +24,7 @@ import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
+import io.wgfabric.core.internal.state.EntityTags;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
@@ -122,10 +122,15 @@ final class DefaultMembership implements Membership {
     }
 
     @Override
-    public CompletionStage<NodeSummary> setTags(Actor actor, RequestId request, NodeId node, Set<String> tags, @Nullable String ifMatch) { return update(actor, request, node, new Command.TagNode(node, new TreeSet<>(tags), ifMatch)); }
+    public CompletionStage<NodeSummary> setTags(
+            Actor actor, RequestId request, NodeId node, Set<String> tags, @Nullable String ifMatch) {
+        return update(actor, request, node, new Command.TagNode(node, new TreeSet<>(tags), ifMatch));
+    }
 
-@Override
-public CompletionStage<Optional<String>> etag(NodeId node) { return requests.read(view -> view.node(node).map(EntityTags::of)); }
+    @Override
+    public CompletionStage<Optional<String>> etag(NodeId node) {
+        return requests.read(view -> view.node(node).map(EntityTags::of));
+    }
 
     @Override
     public CompletionStage<NodeSummary> setHub(Actor actor, RequestId request, NodeId node, boolean hub) {
@@ -134,7 +139,12 @@ public CompletionStage<Optional<String>> etag(NodeId node) { return requests.rea
 
     @Override
     public CompletionStage<NodeSummary> approveRoutes(
-            Actor actor, RequestId request, NodeId node, List<Prefix> routes, boolean sameSite, @Nullable String ifMatch) {
+            Actor actor,
+            RequestId request,
+            NodeId node,
+            List<Prefix> routes,
+            boolean sameSite,
+            @Nullable String ifMatch) {
         return update(actor, request, node, new Command.ApproveRoutes(node, routes, sameSite, ifMatch));
     }
 

@@ -1,6 +1,5 @@
 package io.wgfabric.core.internal.service;
 
-import io.wgfabric.core.internal.state.EntityTags;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.internal.state.Cluster;
@@ -12,6 +11,7 @@ import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
+import io.wgfabric.core.internal.state.EntityTags;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -34,21 +34,30 @@ final class DefaultPolicyStore implements PolicyStore {
     }
 
     @Override
-    public CompletionStage<Integer> set(Actor actor, RequestId request, AccessPolicy policy, boolean mergeTenants, @Nullable String ifMatch) {
+    public CompletionStage<Integer> set(
+            Actor actor, RequestId request, AccessPolicy policy, boolean mergeTenants, @Nullable String ifMatch) {
         Objects.requireNonNull(policy, "policy");
         return store(actor, request, policy, mergeTenants, ifMatch);
     }
 
     @Override
-    public CompletionStage<Integer> remove(Actor actor, RequestId request, boolean mergeTenants, @Nullable String ifMatch) {
+    public CompletionStage<Integer> remove(
+            Actor actor, RequestId request, boolean mergeTenants, @Nullable String ifMatch) {
         return store(actor, request, null, mergeTenants, ifMatch);
     }
 
     @Override
-public CompletionStage<String> etag() { return requests.read(view -> EntityTags.ofPolicy(view.cluster().map(Cluster::policyVersions).orElse(List.of()))); }
+    public CompletionStage<String> etag() {
+        return requests.read(view ->
+                EntityTags.ofPolicy(view.cluster().map(Cluster::policyVersions).orElse(List.of())));
+    }
 
-private CompletionStage<Integer> store(
-            Actor actor, RequestId request, @Nullable AccessPolicy policy, boolean mergeTenants, @Nullable String ifMatch) {
+    private CompletionStage<Integer> store(
+            Actor actor,
+            RequestId request,
+            @Nullable AccessPolicy policy,
+            boolean mergeTenants,
+            @Nullable String ifMatch) {
         Objects.requireNonNull(actor, "actor");
         Objects.requireNonNull(request, "request");
         return requests.execute(() -> {

@@ -300,7 +300,7 @@ public final class CommandRegistry {
 
     static CommandHandlerResult handle(StateTransaction tx, CommandEnvelope envelope) {
         CommandHandlerResult conflict = EntityTags.validate(tx, envelope.command());
-return conflict == null ? definitionOf(envelope.command()).handle(tx, envelope) : conflict;
+        return conflict == null ? definitionOf(envelope.command()).handle(tx, envelope) : conflict;
     }
 
     /** Builds the request for the application's {@link Authorizer}. Null if the command is exempt from that check. */

@@ -1,62 +1,77 @@
 package io.wgfabric.core.internal.state;
 
-import io.wgfabric.api.internal.state.Node;
-import io.wgfabric.api.internal.state.MeshSettings;
-import org.jspecify.annotations.Nullable;
-import io.wgfabric.api.common.Bytes;
-import java.nio.charset.StandardCharsets;
-import io.wgfabric.api.internal.MessageCode;
-import java.util.List;
-import io.wgfabric.api.internal.state.PolicyVersion;
-import io.wgfabric.api.common.Message;
-import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.state.MeshSettings;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.PolicyVersion;
+import io.wgfabric.core.internal.command.Command;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Identifies the versions of the documents that callers read, edit and write back as a whole (RFC 9110 section 8.8.3). A
  * command whose {@code ifMatch} names another version is rejected, so that it cannot undo a change that its author has
  * not seen. The state machine evaluates the tags, so their format cannot change without a feature level.
  */
 public final class EntityTags {
-private static final int DIGITS = 16;
+    private static final int DIGITS = 16;
 
-private EntityTags() {}
+    private EntityTags() {}
 
-/** Returns the number of the active policy version, or 0 if no policy was ever set. */
-public static String ofPolicy(List<PolicyVersion> versions) {
-return Integer.toString(versions.isEmpty() ? 0 : versions.get(versions.size() - 1).number());
-}
+    /** Returns the number of the active policy version, or 0 if no policy was ever set. */
+    public static String ofPolicy(List<PolicyVersion> versions) {
+        return Integer.toString(
+                versions.isEmpty() ? 0 : versions.get(versions.size() - 1).number());
+    }
 
-public static String of(MeshSettings settings) {
-return digest(settings.topology().text() + " " + settings.rotateEvery() + " " + settings.relayMbps());
-}
+    public static String of(MeshSettings settings) {
+        return digest(settings.topology().text() + " " + settings.rotateEvery() + " " + settings.relayMbps());
+    }
 
-/** Covers only the tags and approved routes, so that the node's own updates do not conflict with an operator's. */
-public static String of(Node node) {
-return digest(node.id() + " " + node.tags() + " " + node.routing().approved());
-}
+    /** Covers only the tags and approved routes, so that the node's own updates do not conflict with an operator's. */
+    public static String of(Node node) {
+        return digest(node.id() + " " + node.tags() + " " + node.routing().approved());
+    }
 
-private static String digest(String content) {
-return Bytes.sha256(content.getBytes(StandardCharsets.UTF_8)).hex().substring(0, DIGITS);
-}
+    private static String digest(String content) {
+        return Bytes.sha256(content.getBytes(StandardCharsets.UTF_8)).hex().substring(0, DIGITS);
+    }
 
-/** Returns the rejection of a command whose precondition fails, and otherwise null. */
-static @Nullable CommandHandlerResult validate(StateTransaction tx, Command command) {
-if (command instanceof Command.SetPolicy set) {
-String version = ofPolicy(tx.requireCluster().policyVersions());
-return compare("policy", set.ifMatch(), version, MessageCode.POLICY_CHANGED.with(version));
-}
-if (command instanceof Command.SetMeshSettings set) {
-return compare("mesh", set.ifMatch(), of(tx.requireCluster().meshSettings()), MessageCode.MESH_SETTINGS_CHANGED.with());
-}
-if (command instanceof Command.TagNode tag) { return compare(tx.nodes().get(tag.node()), tag.ifMatch()); }
-return command instanceof Command.ApproveRoutes approve ? compare(tx.nodes().get(approve.node()), approve.ifMatch()) : null;
-}
+    /** Returns the rejection of a command whose precondition fails, and otherwise null. */
+    static @Nullable CommandHandlerResult validate(StateTransaction tx, Command command) {
+        if (command instanceof Command.SetPolicy set) {
+            String version = ofPolicy(tx.requireCluster().policyVersions());
+            return compare("policy", set.ifMatch(), version, MessageCode.POLICY_CHANGED.with(version));
+        }
+        if (command instanceof Command.SetMeshSettings set) {
+            return compare(
+                    "mesh",
+                    set.ifMatch(),
+                    of(tx.requireCluster().meshSettings()),
+                    MessageCode.MESH_SETTINGS_CHANGED.with());
+        }
+        if (command instanceof Command.TagNode tag) {
+            return compare(tx.nodes().get(tag.node()), tag.ifMatch());
+        }
+        return command instanceof Command.ApproveRoutes approve
+                ? compare(tx.nodes().get(approve.node()), approve.ifMatch())
+                : null;
+    }
 
-private static @Nullable CommandHandlerResult compare(@Nullable Node node, @Nullable String expected) {
-return node == null ? null : compare(node.id().text(), expected, of(node), MessageCode.NODE_SETTINGS_CHANGED.with(node.name()));
-}
+    private static @Nullable CommandHandlerResult compare(@Nullable Node node, @Nullable String expected) {
+        return node == null
+                ? null
+                : compare(node.id().text(), expected, of(node), MessageCode.NODE_SETTINGS_CHANGED.with(node.name()));
+    }
 
-private static @Nullable CommandHandlerResult compare(String subject, @Nullable String expected, String current, Message conflict) {
-return expected == null || expected.equals(current) ? null : CommandHandlerResult.rejected(subject, Reason.PRECONDITION_FAILED, conflict);
-}
+    private static @Nullable CommandHandlerResult compare(
+            String subject, @Nullable String expected, String current, Message conflict) {
+        return expected == null || expected.equals(current)
+                ? null
+                : CommandHandlerResult.rejected(subject, Reason.PRECONDITION_FAILED, conflict);
+    }
 }

@@ -48,7 +48,9 @@ final class SubnetRoutingHandler {
         return accepted(
                 "mesh",
                 MessageCode.MESH_SETTINGS_SET,
-                command.settings().topology().text(), schedule, command.settings().relayMbpsOrDefault());
+                command.settings().topology().text(),
+                schedule,
+                command.settings().relayMbpsOrDefault());
     }
 
     static CommandHandlerResult setHub(StateTransaction tx, SetHub command) {

@@ -48,8 +48,7 @@ public final class TenantIsolationHandler {
         }
         Cluster cluster = tx.requireCluster();
         if (cluster.meshSettings().topology() != Topology.HUB) {
-            MeshSettings hubSettings =
-                    cluster.meshSettings().withTopology(Topology.HUB);
+            MeshSettings hubSettings = cluster.meshSettings().withTopology(Topology.HUB);
             tx.cluster = cluster.withMeshSettings(hubSettings);
             tx.events.add(new Event.MeshSettingsSet(hubSettings));
         }

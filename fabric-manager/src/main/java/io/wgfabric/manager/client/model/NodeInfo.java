@@ -57,7 +57,8 @@ public record NodeInfo(
         @JsonUnwrapped JoinInfo enrollment,
         @JsonUnwrapped RoutingInfo routing,
         Instant keysSince,
-        @Nullable DeviceState device, String etag,
+        @Nullable DeviceState device,
+        String etag,
         @Nullable Boolean stale) {
     public NodeInfo {
         // Jackson creates an unwrapped component even if none of its fields are present.
@@ -130,7 +131,8 @@ public record NodeInfo(
             String version,
             int maxFeatureLevel,
             String backend,
-            @Nullable String filterError, @Nullable String reconcileError,
+            @Nullable String filterError,
+            @Nullable String reconcileError,
             int peers,
             @Nullable String remoteAddress,
             @Nullable TrafficStats traffic) {}

@@ -21,5 +21,6 @@ public record PolicyResponse(
         @Nullable Instant since,
         @Nullable String by,
         @Nullable AccessPolicy policy,
-        List<UnfilteredNode> unfiltered, String etag,
+        List<UnfilteredNode> unfiltered,
+        String etag,
         @Nullable Boolean stale) {}

@@ -1,10 +1,9 @@
 package io.wgfabric.manager.internal.client;
 
-import io.wgfabric.api.common.Revision;
-import io.wgfabric.manager.internal.rest.messages.ApiResponses.RolloutResponse;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.TokenInfo;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.DnsRecord;
@@ -53,6 +52,7 @@ import io.wgfabric.manager.internal.rest.messages.ApiRequests.SetPresharedKeysRe
 import io.wgfabric.manager.internal.rest.messages.ApiRequests.SetTagsRequest;
 import io.wgfabric.manager.internal.rest.messages.ApiResponses.IdentityProviderResponse;
 import io.wgfabric.manager.internal.rest.messages.ApiResponses.MeshResponse;
+import io.wgfabric.manager.internal.rest.messages.ApiResponses.RolloutResponse;
 import io.wgfabric.manager.internal.rest.messages.ApiResponses.SealingKeyRotationResponse;
 import io.wgfabric.manager.internal.rest.messages.ApiResponses.SetTimeResponse;
 import io.wgfabric.manager.internal.rest.messages.ApiResponses.SignInLink;
@@ -201,7 +201,8 @@ public final class RestFabricClient implements FabricClient {
 
     @Override
     public ManagerResponse<NodeInfo> setTags(String node, Set<String> tags, @Nullable String ifMatch) {
-        return conditional(ifMatch).call("PUT", nodePath(node) + "/tags", new SetTagsRequest(new TreeSet<>(tags)), NodeInfo.class);
+        return conditional(ifMatch)
+                .call("PUT", nodePath(node) + "/tags", new SetTagsRequest(new TreeSet<>(tags)), NodeInfo.class);
     }
 
     @Override
@@ -210,7 +211,8 @@ public final class RestFabricClient implements FabricClient {
     }
 
     @Override
-    public ManagerResponse<NodeInfo> approveRoutes(String node, List<Prefix> routes, boolean sameSite, @Nullable String ifMatch) {
+    public ManagerResponse<NodeInfo> approveRoutes(
+            String node, List<Prefix> routes, boolean sameSite, @Nullable String ifMatch) {
         String path = nodePath(node) + "/routes?same-site=" + sameSite;
         return conditional(ifMatch).call("PUT", path, new SetRoutesRequest(routes), NodeInfo.class);
     }
@@ -285,11 +287,11 @@ public final class RestFabricClient implements FabricClient {
     }
 
     /** Returns the online nodes that have not applied a revision yet. Null stands for the latest revision. */
-public ManagerResponse<RolloutResponse> getRollout(@Nullable Revision revision) {
-return get("/v1/rollout" + (revision == null ? "" : "?revision=" + revision), RolloutResponse.class);
-}
+    public ManagerResponse<RolloutResponse> getRollout(@Nullable Revision revision) {
+        return get("/v1/rollout" + (revision == null ? "" : "?revision=" + revision), RolloutResponse.class);
+    }
 
-/** Returns the topology, hubs, key rotation interval and PSK setting. */
+    /** Returns the topology, hubs, key rotation interval and PSK setting. */
     public ManagerResponse<MeshResponse> getMesh() {
         return get("/v1/mesh", MeshResponse.class);
     }
@@ -315,12 +317,14 @@ return get("/v1/rollout" + (revision == null ? "" : "?revision=" + revision), Ro
     }
 
     @Override
-    public ManagerResponse<PolicyImpact> setPolicy(AccessPolicy policy, boolean mergeTenants, @Nullable String ifMatch) {
+    public ManagerResponse<PolicyImpact> setPolicy(
+            AccessPolicy policy, boolean mergeTenants, @Nullable String ifMatch) {
         return conditional(ifMatch).call("PUT", policyPath(mergeTenants), policy, PolicyImpact.class);
     }
 
     /** Sets the access policy from JSON. Fields unknown to this client are preserved. Admins only. */
-    public ManagerResponse<PolicyImpact> setPolicyJson(JsonNode policy, boolean mergeTenants, @Nullable String ifMatch) {
+    public ManagerResponse<PolicyImpact> setPolicyJson(
+            JsonNode policy, boolean mergeTenants, @Nullable String ifMatch) {
         return conditional(ifMatch).call("PUT", policyPath(mergeTenants), policy, PolicyImpact.class);
     }
 
@@ -521,10 +525,12 @@ return get("/v1/rollout" + (revision == null ? "" : "?revision=" + revision), Ro
     }
 
     private RestFabricClient conditional(@Nullable String ifMatch) {
-return ifMatch == null ? this : new RestFabricClient(() -> transport.get().withIfMatch(ifMatch), managersListener, staleListener);
-}
+        return ifMatch == null
+                ? this
+                : new RestFabricClient(() -> transport.get().withIfMatch(ifMatch), managersListener, staleListener);
+    }
 
-private <T> JsonResponse<T> get(String path, Class<T> type) {
+    private <T> JsonResponse<T> get(String path, Class<T> type) {
         return request("GET", path, null, type);
     }
 

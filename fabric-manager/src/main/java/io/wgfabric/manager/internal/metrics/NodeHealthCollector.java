@@ -114,7 +114,7 @@ public final class NodeHealthCollector implements MultiCollector {
                 report.map(Heartbeat::filterError).isPresent()
                         && view.cluster().flatMap(Cluster::accessPolicy).isPresent();
             case RECONCILE_FAILING -> report.map(Heartbeat::reconcileError).isPresent();
-case SUBNET_UNREACHABLE ->
+            case SUBNET_UNREACHABLE ->
                 report.map(Heartbeat::forwarding).stream()
                         .flatMap(forwarding -> forwarding.unreachableSubnets().stream())
                         .anyMatch(node.routing().approved()::contains);

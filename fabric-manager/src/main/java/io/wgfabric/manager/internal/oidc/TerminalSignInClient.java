@@ -114,7 +114,7 @@ public final class TerminalSignInClient {
         return post(client, "/v1/sign-in/token", request, UserTokenResponse.class);
     }
 
-private static <T> T post(ControlPlaneClient client, String path, @Nullable Object body, Class<T> type) {
-return client.call("POST", path, body, type, RESPONSE_TIMEOUT);
-}
+    private static <T> T post(ControlPlaneClient client, String path, @Nullable Object body, Class<T> type) {
+        return client.call("POST", path, body, type, RESPONSE_TIMEOUT);
+    }
 }

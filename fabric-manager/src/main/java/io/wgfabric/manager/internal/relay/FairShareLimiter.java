@@ -1,9 +1,9 @@
 package io.wgfabric.manager.internal.relay;
 
-import java.util.function.LongSupplier;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.LongSupplier;
 
 /**
  * Divides a relay's bandwidth among the senders by max-min fairness. A sender may use all that the others leave, and
@@ -17,8 +17,8 @@ final class FairShareLimiter {
     private final List<Account> active = new ArrayList<>();
     private long window = Long.MIN_VALUE;
     private long bytesPerWindow;
-private long share;
-private long used;
+    private long share;
+    private long used;
 
     /** One sender's usage. */
     static final class Account {
@@ -27,12 +27,16 @@ private long used;
     }
 
     /** @param bytesPerSecond read once per window */
-FairShareLimiter(LongSupplier bytesPerSecond) { this.bytesPerSecond = bytesPerSecond; }
+    FairShareLimiter(LongSupplier bytesPerSecond) {
+        this.bytesPerSecond = bytesPerSecond;
+    }
 
     /** Returns whether a packet is within the sender's share. */
     boolean tryAcquire(Account sender, int bytes, long nowMillis) {
         long current = Math.floorDiv(nowMillis, WINDOW_MILLIS);
-        if (current != window) { bytesPerWindow = bytesPerSecond.getAsLong() * WINDOW_MILLIS / 1_000; used = 0;
+        if (current != window) {
+            bytesPerWindow = bytesPerSecond.getAsLong() * WINDOW_MILLIS / 1_000;
+            used = 0;
             share = current == window + 1 ? fairShare() : bytesPerWindow;
             window = current;
             active.forEach(account -> account.demand = 0);
@@ -42,10 +46,12 @@ FairShareLimiter(LongSupplier bytesPerSecond) { this.bytesPerSecond = bytesPerSe
             active.add(sender);
         }
         // Senders that were silent in the last window must not each get the whole bandwidth.
-long limit = used < bytesPerWindow ? share : Math.min(share, bytesPerWindow / active.size());
-// A share can be smaller than a packet, so the packet that exhausts it still passes.
-boolean passes = sender.demand < limit;
-sender.demand += bytes; used += passes ? bytes : 0; return passes;
+        long limit = used < bytesPerWindow ? share : Math.min(share, bytesPerWindow / active.size());
+        // A share can be smaller than a packet, so the packet that exhausts it still passes.
+        boolean passes = sender.demand < limit;
+        sender.demand += bytes;
+        used += passes ? bytes : 0;
+        return passes;
     }
 
     private long fairShare() {

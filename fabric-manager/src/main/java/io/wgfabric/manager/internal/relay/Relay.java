@@ -1,11 +1,11 @@
 package io.wgfabric.manager.internal.relay;
 
-import io.wgfabric.api.internal.state.MeshSettings;
-import io.wgfabric.api.internal.state.Cluster;
 import io.netty.buffer.ByteBuf;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.MeshSettings;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
@@ -42,11 +42,11 @@ import org.jspecify.annotations.Nullable;
  * <p>A node has one session, which uses the transport that the node set up last.
  */
 public final class Relay implements AutoCloseable {
-private static final int NOT_STUN = -1;
-private static final long BYTES_PER_MEGABIT = 125_000;
+    private static final int NOT_STUN = -1;
+    private static final long BYTES_PER_MEGABIT = 125_000;
 
-/** The rate for connectivity checks while the relay forwards no traffic. */
-private static final int MIN_MBPS = 1;
+    /** The rate for connectivity checks while the relay forwards no traffic. */
+    private static final int MIN_MBPS = 1;
 
     private static final Logger LOGGER = System.getLogger(Relay.class.getName());
 
@@ -56,7 +56,8 @@ private static final int MIN_MBPS = 1;
     private final Supplier<FabricStateView> state;
     private final Consumer<NodeId> onContact;
     private final RelayAuthenticator authenticator;
-    private final FairShareLimiter limiter = new FairShareLimiter(() -> Math.max(rateMbps(), MIN_MBPS) * BYTES_PER_MEGABIT);
+    private final FairShareLimiter limiter =
+            new FairShareLimiter(() -> Math.max(rateMbps(), MIN_MBPS) * BYTES_PER_MEGABIT);
     private final UdpEventLoop loop = new UdpEventLoop("fabric-relay");
     private final UdpEventLoop.Timer expiry = loop.newTimer(this::expireSessions);
     private final HttpDownlink.QueueBudget queueBudget = new HttpDownlink.QueueBudget();
@@ -66,16 +67,15 @@ private static final int MIN_MBPS = 1;
     private final LongAdder droppedPackets = new LongAdder();
 
     /** The registration number with which a new session starts. No session that has ended has used it. */
-private long firstRegistration;
+    private long firstRegistration;
 
-private static final class Session {
+    private static final class Session {
         final NodeId node;
         final long bits;
         final FairShareLimiter.Account traffic = new FairShareLimiter.Account();
 
-/** Checks have their own share, or a node that exceeds its rate would take the path for broken. */
-final FairShareLimiter.Account checks = new FairShareLimiter.Account();
-
+        /** Checks have their own share, or a node that exceeds its rate would take the path for broken. */
+        final FairShareLimiter.Account checks = new FairShareLimiter.Account();
 
         @Nullable HttpUplink uplink;
 
@@ -88,9 +88,9 @@ final FairShareLimiter.Account checks = new FairShareLimiter.Account();
         @Nullable InetSocketAddress address;
 
         /** Increases whenever the node sets up or refreshes a transport, which invalidates its earlier requests. */
-long registration;
+        long registration;
 
-long refreshedMillis;
+        long refreshedMillis;
 
         // The node's status in the cluster state that was checked last.
         @Nullable Revision checked;
@@ -99,19 +99,19 @@ long refreshedMillis;
         boolean isSpoke;
         boolean wasContacted;
 
-        Session(NodeId node, long registration) { this.registration = registration;
+        Session(NodeId node, long registration) {
+            this.registration = registration;
             this.node = node;
             bits = RelayFrame.bits(node);
         }
     }
 
     /** @param onContact receives a node when another first sends to it after a change of the state; must not block */
-    public Relay(
-            Supplier<FabricStateView> state, RelayKeyIssuer keys,  Consumer<NodeId> onContact) {
+    public Relay(Supplier<FabricStateView> state, RelayKeyIssuer keys, Consumer<NodeId> onContact) {
         this.onContact = onContact;
         this.state = state;
         authenticator = new RelayAuthenticator(keys);
-        
+
         loop.execute(this::expireSessions);
     }
 
@@ -190,7 +190,8 @@ long refreshedMillis;
         if (!isActive(state.get(), node)) {
             return;
         }
-        Session existing = sessions.get(RelayFrame.bits(node)); long registration = existing == null ? firstRegistration : existing.registration;
+        Session existing = sessions.get(RelayFrame.bits(node));
+        long registration = existing == null ? firstRegistration : existing.registration;
         try {
             authenticator
                     .authenticate(request, node, Endpoint.of(sender), registration, UdpEventLoop.nowMillis())
@@ -218,11 +219,16 @@ long refreshedMillis;
             destination.wasContacted = true;
             onContact.accept(destination.node);
         }
-        int stunType = StunMessage.parse(RelayFrame.payload(frame)).map(StunMessage::type).orElse(NOT_STUN);
-boolean isTraffic = stunType == NOT_STUN && source.bits != destination.bits;
-// A relay that is off still delivers the checks that open NATs. Without their responses, no node selects it.
-if ((isTraffic || stunType == StunMessage.SUCCESS) && rateMbps() == 0) { return false; }
-if (limiter.tryAcquire(isTraffic ? source.traffic : source.checks, frame.readableBytes(), UdpEventLoop.nowMillis())
+        int stunType = StunMessage.parse(RelayFrame.payload(frame))
+                .map(StunMessage::type)
+                .orElse(NOT_STUN);
+        boolean isTraffic = stunType == NOT_STUN && source.bits != destination.bits;
+        // A relay that is off still delivers the checks that open NATs. Without their responses, no node selects it.
+        if ((isTraffic || stunType == StunMessage.SUCCESS) && rateMbps() == 0) {
+            return false;
+        }
+        if (limiter.tryAcquire(
+                        isTraffic ? source.traffic : source.checks, frame.readableBytes(), UdpEventLoop.nowMillis())
                 && downlink.send(RelayFrame.slot(frame), source.bits, RelayFrame.payload(frame))) {
             forwardedBytes.add(frame.readableBytes());
             return true;
@@ -231,9 +237,15 @@ if (limiter.tryAcquire(isTraffic ? source.traffic : source.checks, frame.readabl
         return false;
     }
 
-    private int rateMbps() { return state.get().cluster().map(Cluster::meshSettings).orElse(MeshSettings.DEFAULT).relayMbpsOrDefault(); }
+    private int rateMbps() {
+        return state.get()
+                .cluster()
+                .map(Cluster::meshSettings)
+                .orElse(MeshSettings.DEFAULT)
+                .relayMbpsOrDefault();
+    }
 
-/** Two spokes, and thus two tenants, have no tunnel. A frame to the sender itself tests its transport. */
+    /** Two spokes, and thus two tenants, have no tunnel. A frame to the sender itself tests its transport. */
     private boolean mayConnect(Session source, Session destination) {
         FabricStateView view = state.get();
         return check(source, view)
@@ -276,7 +288,8 @@ if (limiter.tryAcquire(isTraffic ? source.traffic : source.checks, frame.readabl
             session.draining = previous;
             previous.close();
         }
-        session.downlink = downlink; session.registration++;
+        session.downlink = downlink;
+        session.registration++;
     }
 
     private void expireSessions() {
@@ -290,7 +303,8 @@ if (limiter.tryAcquire(isTraffic ? source.traffic : source.checks, frame.readabl
     }
 
     private void remove(Session session, String reason) {
-        sessions.remove(session.bits); firstRegistration = Math.max(firstRegistration, session.registration);
+        sessions.remove(session.bits);
+        firstRegistration = Math.max(firstRegistration, session.registration);
         setAddress(session, null);
         Optional.ofNullable(session.uplink).ifPresent(HttpUplink::close);
         abort(session.draining, reason);

@@ -18,7 +18,7 @@ import java.util.Optional;
  * Anything else gets no response. Stateless and thread-safe.
  */
 final class RelayAuthenticator {
-    
+
     private static final int NONCE_BYTES = 16;
 
     /** A nonce is valid for the period in which it was issued and for the next. */
@@ -35,7 +35,8 @@ final class RelayAuthenticator {
     }
 
     /** @param registration the number of the node's last registration; the caller increments it after a success */
-Optional<Result> authenticate(StunMessage request, NodeId node, Endpoint source, long registration, long nowMillis) {
+    Optional<Result> authenticate(
+            StunMessage request, NodeId node, Endpoint source, long registration, long nowMillis) {
         Bytes key = keys.keyOf(node);
         if (request.type() != StunMessage.REQUEST || !request.isSignedWith(key)) {
             return Optional.empty();
@@ -50,7 +51,9 @@ Optional<Result> authenticate(StunMessage request, NodeId node, Endpoint source,
                 ? StunMessage.builder(StunMessage.SUCCESS, request.transaction())
                         .mappedAddress(source)
                 : StunMessage.builder(StunMessage.ERROR, request.transaction()).error(StunMessage.STALE_NONCE);
-        byte[] next = valid ? nonce(node, source, registration + 1, period) : current; return Optional.of(new Result(Bytes.of(response.add(StunMessage.NONCE, next).sign(key)), valid));
+        byte[] next = valid ? nonce(node, source, registration + 1, period) : current;
+        return Optional.of(
+                new Result(Bytes.of(response.add(StunMessage.NONCE, next).sign(key)), valid));
     }
 
     private byte[] nonce(NodeId node, Endpoint source, long registration, long period) {

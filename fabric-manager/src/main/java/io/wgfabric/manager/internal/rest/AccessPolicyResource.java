@@ -1,6 +1,5 @@
 package io.wgfabric.manager.internal.rest;
 
-import io.wgfabric.core.internal.state.EntityTags;
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.invalid;
 
 import io.wgfabric.api.internal.state.Cluster;
@@ -13,6 +12,7 @@ import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.core.internal.access.PolicyEvaluator;
+import io.wgfabric.core.internal.state.EntityTags;
 import io.wgfabric.manager.client.model.PolicyImpact;
 import io.wgfabric.manager.client.model.PolicyResponse;
 import io.wgfabric.manager.client.model.PolicyVersionInfo;
@@ -63,7 +63,9 @@ final class AccessPolicyResource {
         support.respondToRead(exchange, read -> {
             FabricStateView view = read.view();
             List<PolicyVersion> versions = versions(view);
-            String etag = EntityTags.ofPolicy(versions); exchange.setEntityTag(etag); if (versions.isEmpty()) {
+            String etag = EntityTags.ofPolicy(versions);
+            exchange.setEntityTag(etag);
+            if (versions.isEmpty()) {
                 return new PolicyResponse(null, null, null, null, List.of(), etag, read.staleFlag());
             }
             PolicyVersion latest = versions.get(versions.size() - 1);
@@ -74,7 +76,8 @@ final class AccessPolicyResource {
                     author(view, latest),
                     latest.policy(),
                     unfiltered,
-                    etag, read.staleFlag());
+                    etag,
+                    read.staleFlag());
         });
     }
 
@@ -162,13 +165,17 @@ final class AccessPolicyResource {
         AccessPolicy policy = exchange.parseJsonOrYamlBody(AccessPolicy.class, "rules");
         boolean merge = exchange.booleanParam("merge-tenants");
         respondWithImpact(
-                exchange, policy, context.api().policy().set(exchange.actor(), exchange.requestId(), policy, merge, exchange.ifMatch()));
+                exchange,
+                policy,
+                context.api().policy().set(exchange.actor(), exchange.requestId(), policy, merge, exchange.ifMatch()));
     }
 
     void remove(RestExchange exchange) {
         boolean merge = exchange.booleanParam("merge-tenants");
         respondWithImpact(
-                exchange, ALLOW_ALL, context.api().policy().remove(exchange.actor(), exchange.requestId(), merge, exchange.ifMatch()));
+                exchange,
+                ALLOW_ALL,
+                context.api().policy().remove(exchange.actor(), exchange.requestId(), merge, exchange.ifMatch()));
     }
 
     /**

@@ -1,6 +1,5 @@
 package io.wgfabric.manager.internal.rest;
 
-import io.wgfabric.core.internal.state.EntityTags;
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.validated;
 
 import io.wgfabric.api.internal.state.Cluster;
@@ -11,6 +10,7 @@ import io.wgfabric.api.internal.state.PresharedKeyState;
 import io.wgfabric.api.internal.state.Topology;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
+import io.wgfabric.core.internal.state.EntityTags;
 import io.wgfabric.manager.internal.rest.messages.ApiRequests.MeshSettingsRequest;
 import io.wgfabric.manager.internal.rest.messages.ApiRequests.SetPresharedKeysRequest;
 import io.wgfabric.manager.internal.rest.messages.ApiResponses.MeshResponse;
@@ -31,12 +31,17 @@ final class MeshSettingsResource {
     }
 
     void show(RestExchange exchange) {
-        support.respondToRead(exchange, read -> { MeshResponse mesh = toResponse(read.view()); exchange.setEntityTag(mesh.etag()); return mesh; });
+        support.respondToRead(exchange, read -> {
+            MeshResponse mesh = toResponse(read.view());
+            exchange.setEntityTag(mesh.etag());
+            return mesh;
+        });
     }
 
     void update(RestExchange exchange) {
         MeshSettings settings = parseSettings(exchange.parseBody(MeshSettingsRequest.class));
-        support.respondToCommand(exchange, new Command.SetMeshSettings(settings, exchange.ifMatch()), 200, this::toResponse);
+        support.respondToCommand(
+                exchange, new Command.SetMeshSettings(settings, exchange.ifMatch()), 200, this::toResponse);
     }
 
     void setPresharedKeys(RestExchange exchange) {
@@ -59,7 +64,8 @@ final class MeshSettingsResource {
         Duration rotationInterval = settings.rotateEvery();
         return new MeshResponse(
                 settings.topology().text(),
-                rotationInterval == null ? null : rotationInterval.toSeconds(), settings.relayMbpsOrDefault(),
+                rotationInterval == null ? null : rotationInterval.toSeconds(),
+                settings.relayMbpsOrDefault(),
                 view.nodes().stream()
                         .filter(node -> node.isActive() && node.isHub() && presence.hasTunnel(node.id()))
                         .map(Node::name)
@@ -68,6 +74,7 @@ final class MeshSettingsResource {
                 view.nodes().stream()
                         .filter(node -> node.isActive() && node.hasAgent() && presence.hasTunnel(node.id()))
                         .filter(node -> !node.keys().equals(node.keys().withGeneration(preshared.activeGeneration())))
-                        .count(), EntityTags.of(settings));
+                        .count(),
+                EntityTags.of(settings));
     }
 }

@@ -1,6 +1,5 @@
 package io.wgfabric.manager.internal.rest;
 
-import io.wgfabric.core.internal.state.EntityTags;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.internal.state.KeyRotation;
 import io.wgfabric.api.internal.state.Node;
@@ -9,6 +8,7 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.presence.NodePresenceTracker.LastHeartbeat;
+import io.wgfabric.core.internal.state.EntityTags;
 import io.wgfabric.manager.client.model.NodeInfo;
 import io.wgfabric.manager.client.model.NodeInfo.DeviceState;
 import io.wgfabric.manager.client.model.NodeInfo.HeartbeatInfo;
@@ -173,7 +173,9 @@ final class NodeInfoMapper {
                         approved.isEmpty() ? null : approved,
                         standby.isEmpty() ? null : standby),
                 node.keysValidSince(),
-                device, EntityTags.of(node), stale);
+                device,
+                EntityTags.of(node),
+                stale);
     }
 
     private static HeartbeatInfo heartbeatInfo(Heartbeat heartbeat, @Nullable String drift, @Nullable String from) {
@@ -184,7 +186,8 @@ final class NodeInfoMapper {
                 heartbeat.version(),
                 heartbeat.maxFeatureLevel(),
                 heartbeat.backend(),
-                heartbeat.filterError(), heartbeat.reconcileError(),
+                heartbeat.filterError(),
+                heartbeat.reconcileError(),
                 heartbeat.peers(),
                 from,
                 heartbeat.traffic());

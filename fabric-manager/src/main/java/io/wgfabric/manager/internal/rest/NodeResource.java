@@ -106,13 +106,14 @@ final class NodeResource {
 
     void show(RestExchange exchange) {
         String idOrName = exchange.pathParam("id");
-        support.respondToRead(
-                exchange,
-                support.readForCaller(exchange),
-                read -> { NodeInfo node = findRemoved(read.view(), idOrName)
-                        .filter(removed -> exchange.booleanParam("all"))
-                        .map(NodeInfoMapper::of)
-                        .orElseGet(() -> row(find(read.view(), idOrName), read.staleFlag())); exchange.setEntityTag(node.etag()); return node; });
+        support.respondToRead(exchange, support.readForCaller(exchange), read -> {
+            NodeInfo node = findRemoved(read.view(), idOrName)
+                    .filter(removed -> exchange.booleanParam("all"))
+                    .map(NodeInfoMapper::of)
+                    .orElseGet(() -> row(find(read.view(), idOrName), read.staleFlag()));
+            exchange.setEntityTag(node.etag());
+            return node;
+        });
     }
 
     void netmap(RestExchange exchange) {
@@ -258,7 +259,8 @@ final class NodeResource {
 
     void setTags(RestExchange exchange) {
         SetTagsRequest body = exchange.parseBody(SetTagsRequest.class);
-        String ifMatch = exchange.ifMatch(); change(exchange, (actor, request, node) -> nodes.setTags(actor, request, node, body.tags(), ifMatch));
+        String ifMatch = exchange.ifMatch();
+        change(exchange, (actor, request, node) -> nodes.setTags(actor, request, node, body.tags(), ifMatch));
     }
 
     void setHub(RestExchange exchange) {
@@ -276,8 +278,11 @@ final class NodeResource {
 
     void approveRoutes(RestExchange exchange) {
         SetRoutesRequest body = exchange.parseBody(SetRoutesRequest.class);
-        boolean sameSite = exchange.booleanParam("same-site"); String ifMatch = exchange.ifMatch();
-        change(exchange, (actor, request, node) -> nodes.approveRoutes(actor, request, node, body.routes(), sameSite, ifMatch));
+        boolean sameSite = exchange.booleanParam("same-site");
+        String ifMatch = exchange.ifMatch();
+        change(
+                exchange,
+                (actor, request, node) -> nodes.approveRoutes(actor, request, node, body.routes(), sameSite, ifMatch));
     }
 
     void release(RestExchange exchange) {

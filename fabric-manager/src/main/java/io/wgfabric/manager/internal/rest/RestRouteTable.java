@@ -112,7 +112,7 @@ final class RestRouteTable {
     private final NodeConnectivityResource pairs;
     private final AccessPolicyResource policies;
     private final RolloutResource rollout;
-private final DnsResource dns;
+    private final DnsResource dns;
     private final AgentlessDeviceResource devices;
     private final CertificateResource certificates;
     private final IdentityProviderResource provider;
@@ -142,7 +142,8 @@ private final DnsResource dns;
         mesh = new MeshSettingsResource(context, support);
         pairs = new NodeConnectivityResource(context, support, broadcaster);
         policies = new AccessPolicyResource(context, support);
-        rollout = new RolloutResource(context, support); dns = new DnsResource(support);
+        rollout = new RolloutResource(context, support);
+        dns = new DnsResource(support);
         devices = new AgentlessDeviceResource(context, support);
         certificates = new CertificateResource(context);
         provider = new IdentityProviderResource(
@@ -311,7 +312,8 @@ private final DnsResource dns;
                         .describedAs("Replaces all tags of a node.")
                         .parameter(NODE_ID)
                         .accepts(ApiRequests.SetTagsRequest.class)
-                        .conditional().returns(NodeInfo.class),
+                        .conditional()
+                        .returns(NodeInfo.class),
                 route(PUT, "/v1/nodes/{id}/hub", nodes::setHub, OPERATOR, MANAGER)
                         .named(ApiTag.NODES, "setNodeHub")
                         .describedAs("Sets whether a node is a hub, which forwards traffic"
@@ -340,7 +342,8 @@ private final DnsResource dns;
                                 boolean.class,
                                 "Make the node a standby router for subnets that another node already routes.")
                         .accepts(SetRoutesRequest.class)
-                        .conditional().returns(NodeInfo.class),
+                        .conditional()
+                        .returns(NodeInfo.class),
                 route(GET, "/v1/nodes/{id}/gateway-keys", devices::gatewayKeys, ITSELF)
                         .named(ApiTag.AGENT, "getGatewayKeys")
                         .describedAs("Returns the WireGuard keys for a node's tunnels to agentless devices.")
@@ -392,7 +395,8 @@ private final DnsResource dns;
                         .returns(AgentlessDeviceMessages.GatewayList.class),
                 route(GET, "/v1/mesh", mesh::show, VIEWER, MANAGER)
                         .named(ApiTag.MESH, "getMeshSettings")
-                        .describedAs("Returns the topology, hubs, automatic key rotation interval, relay rate and PSK setting.")
+                        .describedAs(
+                                "Returns the topology, hubs, automatic key rotation interval, relay rate and PSK setting.")
                         .returns(ApiResponses.MeshResponse.class),
                 route(GET, "/v1/mesh/tunnels", pairs::listForMesh, VIEWER, MANAGER)
                         .named(ApiTag.MESH, "listTunnelReports")
@@ -403,7 +407,8 @@ private final DnsResource dns;
                         .named(ApiTag.MESH, "setMeshSettings")
                         .describedAs("Replaces the topology, the automatic key rotation interval and the relay rate.")
                         .accepts(ApiRequests.MeshSettingsRequest.class)
-                        .conditional().returns(ApiResponses.MeshResponse.class),
+                        .conditional()
+                        .returns(ApiResponses.MeshResponse.class),
                 route(PUT, "/v1/mesh/preshared-keys", mesh::setPresharedKeys, ADMIN)
                         .named(ApiTag.MESH, "setPresharedKeys")
                         .describedAs("Enables or disables a separate WireGuard preshared key (PSK) for"
@@ -419,12 +424,14 @@ private final DnsResource dns;
                         .describedAs("Sets the access policy if its embedded tests pass." + ALSO_YAML)
                         .query("merge-tenants", boolean.class, "Confirm a change that ends the isolation of tenants.")
                         .accepts(AccessPolicy.class)
-                        .conditional().returns(PolicyImpact.class),
+                        .conditional()
+                        .returns(PolicyImpact.class),
                 route(DELETE, "/v1/policy", policies::remove, ADMIN)
                         .named(ApiTag.POLICY, "removePolicy")
                         .describedAs("Removes the access policy, allowing all traffic between nodes.")
                         .query("merge-tenants", boolean.class, "Confirm a change that ends the isolation of tenants.")
-                        .conditional().returns(PolicyImpact.class),
+                        .conditional()
+                        .returns(PolicyImpact.class),
                 route(POST, "/v1/policy/test", policies::test, VIEWER, MANAGER)
                         .named(ApiTag.POLICY, "testPolicy")
                         .describedAs("Previews the effect of an access policy without applying it." + ALSO_YAML)
@@ -635,10 +642,12 @@ private final DnsResource dns;
                                 "Compute a hash of the replicated state at the current"
                                         + " revision, for comparing managers. Admins only.")
                         .returns(StatusResponse.class),
-                route(GET, "/v1/rollout", rollout::show, VIEWER, MANAGER).named(ApiTag.CLUSTER, "getRollout")
-.describedAs("Lists the online nodes that have not applied a change yet.")
-.query("revision", long.class, "State revision of the change. Default: the latest.").returns(ApiResponses.RolloutResponse.class),
-// Managers already hold the full state and the sealing key.
+                route(GET, "/v1/rollout", rollout::show, VIEWER, MANAGER)
+                        .named(ApiTag.CLUSTER, "getRollout")
+                        .describedAs("Lists the online nodes that have not applied a change yet.")
+                        .query("revision", long.class, "State revision of the change. Default: the latest.")
+                        .returns(ApiResponses.RolloutResponse.class),
+                // Managers already hold the full state and the sealing key.
                 route(GET, "/v1/backup", backups::backup, ADMIN, MANAGER)
                         .named(ApiTag.CLUSTER, "downloadBackup")
                         .describedAs("Returns an encrypted backup of the latest cluster state.")

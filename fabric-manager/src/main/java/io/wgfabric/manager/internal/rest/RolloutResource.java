@@ -1,51 +1,65 @@
 package io.wgfabric.manager.internal.rest;
 
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.protocol.internal.wire.Heartbeat;
-import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
-import io.wgfabric.manager.internal.rest.routing.RestExchange;
-import java.util.List;
-import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
-import io.wgfabric.api.internal.state.FabricStateView;
-import io.wgfabric.api.common.StateVersion;
-import io.wgfabric.manager.internal.rest.messages.ApiResponses.RolloutResponse;
 import io.wgfabric.manager.internal.rest.messages.ApiResponses.PendingNode;
+import io.wgfabric.manager.internal.rest.messages.ApiResponses.RolloutResponse;
+import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
+import io.wgfabric.manager.internal.rest.routing.RestExchange;
+import io.wgfabric.protocol.internal.wire.Heartbeat;
+import java.util.List;
+
 /** The REST endpoint that tells which nodes have not applied a change yet. */
 final class RolloutResource {
-private final RestApiDependencies context;
-private final AsyncRestResponder support;
+    private final RestApiDependencies context;
+    private final AsyncRestResponder support;
 
-RolloutResource(RestApiDependencies context, AsyncRestResponder support) { this.context = context; this.support = support; }
+    RolloutResource(RestApiDependencies context, AsyncRestResponder support) {
+        this.context = context;
+        this.support = support;
+    }
 
-void show(RestExchange exchange) {
-support.respondToRead(exchange, read -> {
-FabricStateView view = read.view();
-if (read.stale()) {
-// This manager may lack the change, and would then find all nodes up to date.
-throw ProblemDetailsException.unavailable("no quorum has confirmed this manager's state; retry");
-}
-long latest = view.revision().value();
-var target = new StateVersion(view.stateVersion().epoch(), new Revision(exchange.numberParam("revision", latest, 0, latest)));
-List<PendingNode> pending = view.nodes().stream()
-.filter(this::hasRunningTunnel)
-.flatMap(node -> context.presence().last(node.id()).stream()
-.map(NodePresenceTracker.LastHeartbeat::heartbeat)
-.filter(heartbeat -> !hasApplied(view, node, heartbeat, target))
-.map(heartbeat -> new PendingNode(node.name(), heartbeat.reconcileError())))
-.toList();
-return new RolloutResponse(target.revision(), pending.size(), pending.stream().limit(RolloutResponse.MAX_NODES).toList());
-});
-}
+    void show(RestExchange exchange) {
+        support.respondToRead(exchange, read -> {
+            FabricStateView view = read.view();
+            if (read.stale()) {
+                // This manager may lack the change, and would then find all nodes up to date.
+                throw ProblemDetailsException.unavailable("no quorum has confirmed this manager's state; retry");
+            }
+            long latest = view.revision().number();
+            var target = new StateVersion(
+                    view.stateVersion().epoch(), new Revision(exchange.numberParam("revision", latest, 0, latest)));
+            List<PendingNode> pending = view.nodes().stream()
+                    .filter(this::hasRunningTunnel)
+                    .flatMap(node -> context.presence().last(node.id()).stream()
+                            .map(NodePresenceTracker.LastHeartbeat::heartbeat)
+                            .filter(heartbeat -> !hasApplied(view, node, heartbeat, target))
+                            .map(heartbeat -> new PendingNode(node.name(), heartbeat.reconcileError())))
+                    .toList();
+            return new RolloutResponse(
+                    target.revision(),
+                    pending.size(),
+                    pending.stream().limit(RolloutResponse.MAX_NODES).toList());
+        });
+    }
 
-private boolean hasRunningTunnel(Node node) {
-return node.isActive() && node.hasAgent() && context.presence().hasTunnel(node.id()) && !context.presence().isSilent(node.id());
-}
+    private boolean hasRunningTunnel(Node node) {
+        return node.isActive()
+                && node.hasAgent()
+                && context.presence().hasTunnel(node.id())
+                && !context.presence().isSilent(node.id());
+    }
 
-/** A node gets no netmap for a change that does not concern it, so it may be up to date at an earlier revision. */
-private boolean hasApplied(FabricStateView view, Node node, Heartbeat heartbeat, StateVersion target) {
-return !new StateVersion(heartbeat.epoch(), heartbeat.applied()).isBefore(target)
-|| context.netmaps().at(view, node.id(), StateVersion.NONE).filter(current -> current.digest().equals(heartbeat.digest())).isPresent();
-}
+    /** A node gets no netmap for a change that does not concern it, so it may be up to date at an earlier revision. */
+    private boolean hasApplied(FabricStateView view, Node node, Heartbeat heartbeat, StateVersion target) {
+        return !new StateVersion(heartbeat.epoch(), heartbeat.applied()).isBefore(target)
+                || context.netmaps()
+                        .at(view, node.id(), StateVersion.NONE)
+                        .filter(current -> current.digest().equals(heartbeat.digest()))
+                        .isPresent();
+    }
 }

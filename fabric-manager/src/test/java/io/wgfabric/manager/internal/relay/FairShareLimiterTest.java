@@ -56,6 +56,8 @@ class FairShareLimiterTest {
         assertEquals(List.of(100), window(500));
     }
 
-@Test
-void burstsAfterSilenceDoNotMultiplyTheRate() { assertEquals(List.of(100, 50, 34), window(500, 500, 500)); }
+    @Test
+    void burstsAfterSilenceDoNotMultiplyTheRate() {
+        assertEquals(List.of(100, 50, 34), window(500, 500, 500));
+    }
 }

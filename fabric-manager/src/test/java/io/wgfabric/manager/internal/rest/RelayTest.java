@@ -188,7 +188,7 @@ class RelayTest extends ManagerTestBase {
                     exchange(member, registration).mappedAddress().orElseThrow().port());
 
             assertEquals(StunMessage.ERROR, exchange(member, registration).type(), "a replay from the same address");
-StunMessage replayed = exchange(attacker, registration);
+            StunMessage replayed = exchange(attacker, registration);
             assertEquals(StunMessage.ERROR, replayed.type());
             assertEquals(StunMessage.parse(registration).orElseThrow().transaction(), replayed.transaction());
         }

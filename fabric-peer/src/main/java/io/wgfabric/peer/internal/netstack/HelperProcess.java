@@ -81,8 +81,10 @@ final class HelperProcess {
         try (var stale = Files.newDirectoryStream(dataDirectory, DIRECTORY_PREFIX + "[0-9]*")) {
             stale.forEach(HelperProcess::delete);
         }
-        Path parent = dataDirectory.toString().getBytes(StandardCharsets.UTF_8).length > MAX_PARENT_BYTES ? DirectoryOwnershipCheck.require(Path.of(System.getProperty("java.io.tmpdir"))) : dataDirectory;
-Path directory = Files.createTempDirectory(parent, DIRECTORY_PREFIX);
+        Path parent = dataDirectory.toString().getBytes(StandardCharsets.UTF_8).length > MAX_PARENT_BYTES
+                ? DirectoryOwnershipCheck.require(Path.of(System.getProperty("java.io.tmpdir")))
+                : dataDirectory;
+        Path directory = Files.createTempDirectory(parent, DIRECTORY_PREFIX);
         AtomicFiles.restrictAclToOwner(directory);
         return directory;
     }

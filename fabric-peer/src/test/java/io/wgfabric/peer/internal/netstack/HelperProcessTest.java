@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
@@ -59,6 +60,18 @@ final class HelperProcessTest {
         assertStartFails("(it printed 'fabric-netstack protocol 0')" + ADVICE);
         long pid = Long.parseLong(Files.readString(Path.of(helper + ".pid")).strip());
         assertFalse(ProcessHandle.of(pid).isPresent());
+    }
+
+    @Test
+    void refusesDirectoryThatOtherUsersCanReplace() throws IOException {
+        Files.setPosixFilePermissions(data, PosixFilePermissions.fromString("rwxrwxrwx"));
+        String reason = "other users can write to " + data.toRealPath() + ";";
+        assertStartFails(reason);
+
+        Path nested = Files.createTempDirectory(data, "private");
+        String message = assertThrows(IOException.class, () -> HelperProcess.start(nested, helper))
+                .toString();
+        assertTrue(message.contains(reason), message);
     }
 
     private void install(String script) throws IOException {

@@ -64,7 +64,7 @@ public final class ControlPlaneClient implements AutoCloseable {
     private volatile @Nullable Long slowSince;
 
     private final @Nullable String bearer;
-private final @Nullable String ifMatch;
+    private final @Nullable String ifMatch;
     private volatile String advertisedManagers = "";
 
     /** The manager that served the latest {@link #openStream}, or empty before the first call. */
@@ -87,15 +87,21 @@ private final @Nullable String ifMatch;
     }
 
     public ControlPlaneClient(HttpClientPool clients, List<String> managers, @Nullable String bearer) {
-this(clients, new ManagerAddressList(managers), bearer, null);
-}
+        this(clients, new ManagerAddressList(managers), bearer, null);
+    }
 
-private ControlPlaneClient(HttpClientPool clients, ManagerAddressList managers, @Nullable String bearer, @Nullable String ifMatch) {
-this.clients = clients; this.managers = managers; this.bearer = bearer; this.ifMatch = ifMatch;
-}
+    private ControlPlaneClient(
+            HttpClientPool clients, ManagerAddressList managers, @Nullable String bearer, @Nullable String ifMatch) {
+        this.clients = clients;
+        this.managers = managers;
+        this.bearer = bearer;
+        this.ifMatch = ifMatch;
+    }
 
-/** Returns a client whose requests carry an {@code If-Match} header. It shares this client's connections. */
-public ControlPlaneClient withIfMatch(String entityTag) { return new ControlPlaneClient(clients, managers, bearer, entityTag); }
+    /** Returns a client whose requests carry an {@code If-Match} header. It shares this client's connections. */
+    public ControlPlaneClient withIfMatch(String entityTag) {
+        return new ControlPlaneClient(clients, managers, bearer, entityTag);
+    }
 
     /** Shorthand for {@link #forManagers(List)} with one address. The current certificate is still used. */
     public ControlPlaneClient forManagers(String manager) {
@@ -320,7 +326,10 @@ public ControlPlaneClient withIfMatch(String entityTag) { return new ControlPlan
         HttpRequest.Builder builder = HttpRequest.newBuilder(URI.create("https://" + manager + path))
                 .header("Idempotency-Key", requestId)
                 .header(Heartbeat.INSTANCE_HEADER, PROCESS_ID);
-        if (ifMatch != null) { builder.header("If-Match", '"' + ifMatch + '"'); } return bearer == null ? builder : builder.header("Authorization", "Bearer " + bearer);
+        if (ifMatch != null) {
+            builder.header("If-Match", '"' + ifMatch + '"');
+        }
+        return bearer == null ? builder : builder.header("Authorization", "Bearer " + bearer);
     }
 
     /** Returns the manager addresses from the latest {@link #MANAGERS_HEADER}, or an empty list. */

@@ -40,8 +40,8 @@ public final class StunMessage {
     public static final int DATA = 0x0013;
     public static final int NONCE = 0x0015;
 
-/** The error code that asks the sender to repeat its request with a new nonce (RFC 8489 section 14.8). */
-public static final int STALE_NONCE = 438;
+    /** The error code that asks the sender to repeat its request with a new nonce (RFC 8489 section 14.8). */
+    public static final int STALE_NONCE = 438;
 
     private static final int ERROR_CODE = 0x0009;
     private static final int XOR_MAPPED_ADDRESS = 0x0020;

@@ -63,7 +63,8 @@ public record Heartbeat(
         @Nullable ForwardingReport forwarding,
         @Nullable List<Prefix> exitSubnets,
 
-        @Nullable String failure, @Nullable String reconcileError,
+        @Nullable String failure,
+        @Nullable String reconcileError,
         @Nullable List<Prefix> declinedRoutes) {
     /**
      * The HTTP header that carries the unique ID of a running agent process. Each process chooses its own ID, which
@@ -138,7 +139,8 @@ public record Heartbeat(
         require(
                 exitSubnets == null || exitSubnets.size() <= MAX_EXIT_SUBNETS,
                 "heartbeat field 'exitSubnets' must list at most " + MAX_EXIT_SUBNETS + " subnets");
-        requirePrintable("failure", failure); requirePrintable("reconcileError", reconcileError);
+        requirePrintable("failure", failure);
+        requirePrintable("reconcileError", reconcileError);
         require(
                 declinedRoutes == null || declinedRoutes.size() <= ClusterLimits.MAX_ROUTES,
                 "heartbeat field 'declinedRoutes' must list at most " + ClusterLimits.MAX_ROUTES + " ranges");
@@ -154,11 +156,14 @@ public record Heartbeat(
     }
 
     private static void requirePrintable(String field, @Nullable String reason) {
-require(reason == null || (reason.length() <= MAX_REASON_LENGTH && reason.chars().noneMatch(Character::isISOControl)),
-"heartbeat field '" + field + "' must be at most " + MAX_REASON_LENGTH + " printable characters");
-}
+        require(
+                reason == null
+                        || (reason.length() <= MAX_REASON_LENGTH
+                                && reason.chars().noneMatch(Character::isISOControl)),
+                "heartbeat field '" + field + "' must be at most " + MAX_REASON_LENGTH + " printable characters");
+    }
 
-private static void require(boolean condition, String message) {
+    private static void require(boolean condition, String message) {
         if (!condition) {
             throw new IllegalArgumentException(message);
         }
@@ -225,7 +230,8 @@ private static void require(boolean condition, String message) {
                 .filterError(filterError)
                 .forwarding(forwarding)
                 .exitSubnets(exitSubnets)
-                .failure(failure).reconcileError(reconcileError)
+                .failure(failure)
+                .reconcileError(reconcileError)
                 .declinedRoutes(declinedRoutes);
     }
 
@@ -251,7 +257,7 @@ private static void require(boolean condition, String message) {
         private @Nullable ForwardingReport forwarding;
         private @Nullable List<Prefix> exitSubnets;
         private @Nullable String failure;
-private @Nullable String reconcileError;
+        private @Nullable String reconcileError;
         private @Nullable List<Prefix> declinedRoutes;
 
         private Builder(long epoch, Revision applied, Revision converged, String version, String backend) {
@@ -332,9 +338,12 @@ private @Nullable String reconcileError;
             return this;
         }
 
-        public Builder reconcileError(@Nullable String value) { reconcileError = value; return this; }
+        public Builder reconcileError(@Nullable String value) {
+            reconcileError = value;
+            return this;
+        }
 
-public Builder declinedRoutes(@Nullable List<Prefix> value) {
+        public Builder declinedRoutes(@Nullable List<Prefix> value) {
             declinedRoutes = value;
             return this;
         }
@@ -357,7 +366,9 @@ public Builder declinedRoutes(@Nullable List<Prefix> value) {
                     filterError,
                     forwarding,
                     exitSubnets,
-                    failure, reconcileError, declinedRoutes);
+                    failure,
+                    reconcileError,
+                    declinedRoutes);
         }
     }
 }

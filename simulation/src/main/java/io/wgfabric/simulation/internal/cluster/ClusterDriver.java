@@ -446,7 +446,7 @@ public final class ClusterDriver implements AutoCloseable {
 
     /** Removes a node from the cluster and waits for its process to exit. */
     public void remove(NodeDriver node) {
-        runCliJson("node", "remove", node.name(), "--keep-token");
+        runCliJson("node", "remove", "--no-wait", node.name(), "--keep-token");
         node.machine().awaitExit();
         nodes.remove(node);
     }

@@ -82,7 +82,8 @@ public final class ApiRequests {
      */
     public record MeshSettingsRequest(
             @TextOf(Topology.class) String topology,
-            @Nullable Long rotateEverySeconds, @Nullable Integer relayMbps) {}
+            @Nullable Long rotateEverySeconds,
+            @Nullable Integer relayMbps) {}
 
     /**
      * A request to enable or disable WireGuard preshared keys (PSKs).

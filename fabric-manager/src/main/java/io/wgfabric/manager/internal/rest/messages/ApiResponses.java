@@ -1,8 +1,8 @@
 package io.wgfabric.manager.internal.rest.messages;
 
-import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.api.internal.schema.TextOf;
 import io.wgfabric.api.internal.state.OperatorId;
@@ -30,10 +30,12 @@ public final class ApiResponses {
      */
     public record MeshResponse(
             @TextOf(Topology.class) String topology,
-            @Nullable Long rotateEverySeconds, int relayMbps,
+            @Nullable Long rotateEverySeconds,
+            int relayMbps,
             List<NodeName> hubs,
             boolean presharedKeys,
-            long pendingRotations, String etag) {}
+            long pendingRotations,
+            String etag) {}
 
     /**
      * One node's status reports on its tunnels that are not idle, in compact form.
@@ -135,22 +137,22 @@ public final class ApiResponses {
      */
     public record SetTimeResponse(Instant before, Instant now, List<NodeName> releasedEarly) {}
 
-/**
- * The progress of a change on its way to the nodes.
- *
- * @param revision the state revision that was checked
- * @param pendingCount the number of nodes whose agent is running, but has not confirmed that revision
- * @param pending the first 100 of those nodes
- */
-public record RolloutResponse(Revision revision, int pendingCount, List<PendingNode> pending) {
-public static final int MAX_NODES = 100;
-}
+    /**
+     * The progress of a change on its way to the nodes.
+     *
+     * @param revision the state revision that was checked
+     * @param pendingCount the number of nodes whose agent is running, but has not confirmed that revision
+     * @param pending the first 100 of those nodes
+     */
+    public record RolloutResponse(Revision revision, int pendingCount, List<PendingNode> pending) {
+        public static final int MAX_NODES = 100;
+    }
 
-/**
- * A node that has not confirmed a change.
- *
- * @param name the node's name
- * @param error the failure that its agent reports; absent if it reports none
- */
-public record PendingNode(NodeName name, @Nullable String error) {}
+    /**
+     * A node that has not confirmed a change.
+     *
+     * @param name the node's name
+     * @param error the failure that its agent reports; absent if it reports none
+     */
+    public record PendingNode(NodeName name, @Nullable String error) {}
 }

@@ -9,7 +9,6 @@ import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity.ApiUser;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity.ExpiredNode;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity.Member;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity.RemovedMember;
-import java.net.InetAddress;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -63,14 +62,12 @@ public enum AccessRequirement {
             case VIEWER -> caller instanceof ApiUser;
             case OPERATOR -> caller instanceof ApiUser user && user.role() != OperatorRole.VIEWER;
             case ADMIN -> caller instanceof ApiUser user && user.role() == OperatorRole.ADMIN;
-            
         };
     }
 
     private static boolean matchesPath(Node node, @Nullable String pathNode) {
         return node.id().text().equals(pathNode) || node.name().text().equals(pathNode);
     }
-
 
     /**
      * Checks that a caller meets at least one access requirement. {@code pathNode} is the node named in the URL path.

@@ -88,12 +88,13 @@ public record ApiRoute(
     }
 
     /** Declares that the handler honors {@link RestExchange#ifMatch}. */
-public ApiRoute conditional() {
-String text = "The 'etag' that was read. The request is rejected if the object has changed since then.";
-return parameter(new ApiParameter(ApiParameter.Location.HEADER, "If-Match", String.class, false, text)).failsWith(412);
-}
+    public ApiRoute conditional() {
+        String text = "The 'etag' that was read. The request is rejected if the object has changed since then.";
+        return parameter(new ApiParameter(ApiParameter.Location.HEADER, "If-Match", String.class, false, text))
+                .failsWith(412);
+    }
 
-public ApiRoute parameter(ApiParameter parameter) {
+    public ApiRoute parameter(ApiParameter parameter) {
         Stream<ApiParameter> parameters = Stream.concat(input.parameters.stream(), Stream.of(parameter));
         return with(new RequestSpec(input.body, parameters.toList(), input.usesIdempotencyKey));
     }

@@ -99,7 +99,8 @@ public record ProblemDetails(
     }
 
     static ProblemDetails of(CommandRejection rejection) {
-        Reason reason = rejection.reason(); return of(reason == Reason.PRECONDITION_FAILED ? 412 : status(reason.category()), reason, rejection.message());
+        Reason reason = rejection.reason();
+        return of(reason == Reason.PRECONDITION_FAILED ? 412 : status(reason.category()), reason, rejection.message());
     }
 
     private static ProblemDetails of(int status, String slug, String detail, StateVersion version) {

@@ -1,7 +1,5 @@
 package io.wgfabric.manager.internal.rest.routing;
 
-import java.util.regex.Pattern;
-import java.util.regex.Matcher;
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.invalid;
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.overloaded;
 
@@ -23,6 +21,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
@@ -34,8 +34,8 @@ import tools.jackson.databind.ObjectReader;
 public final class RestExchange {
     private static final int MAX_PAGE_SIZE = 1_000;
 
-/** The quotes are optional, so that a client can send the value of a JSON field as it is. */
-private static final Pattern ENTITY_TAG = Pattern.compile("(\"?)([\\w-]{1,64})\\1");
+    /** The quotes are optional, so that a client can send the value of a JSON field as it is. */
+    private static final Pattern ENTITY_TAG = Pattern.compile("(\"?)([\\w-]{1,64})\\1");
 
     private final RestRequest request;
     private final Map<String, String> pathParams;
@@ -84,17 +84,23 @@ private static final Pattern ENTITY_TAG = Pattern.compile("(\"?)([\\w-]{1,64})\\
     }
 
     /** Returns the entity tag in {@code If-Match} (RFC 9110 section 13.1.1), or null if any version may be replaced. */
-public @Nullable String ifMatch() {
-String value = header("If-Match");
-if (value == null || value.equals("*")) { return null; }
-Matcher tag = ENTITY_TAG.matcher(value);
-if (!tag.matches()) { throw invalid("If-Match must be one strong entity tag; use the 'etag' field of the object"); }
-return tag.group(2);
-}
+    public @Nullable String ifMatch() {
+        String value = header("If-Match");
+        if (value == null || value.equals("*")) {
+            return null;
+        }
+        Matcher tag = ENTITY_TAG.matcher(value);
+        if (!tag.matches()) {
+            throw invalid("If-Match must be one strong entity tag; use the 'etag' field of the object");
+        }
+        return tag.group(2);
+    }
 
-public void setEntityTag(String tag) { header("ETag", '"' + tag + '"'); }
+    public void setEntityTag(String tag) {
+        header("ETag", '"' + tag + '"');
+    }
 
-public <T> T parseBody(Class<T> type) {
+    public <T> T parseBody(Class<T> type) {
         return parseJson(request.body(), type);
     }
 

@@ -14,6 +14,7 @@ record ErrorResponse(int status, String name, String description) {
             new ErrorResponse(403, "Forbidden", "The credential does not permit this operation."),
             new ErrorResponse(404, "NotFound", "The resource was not found."),
             new ErrorResponse(409, "Conflict", "The request conflicts with the current state."),
+            new ErrorResponse(412, "PreconditionFailed", "The object has changed since it was read."),
             new ErrorResponse(413, "ContentTooLarge", "The request body is too large."),
             new ErrorResponse(424, "ProviderFailed", "The identity provider returned no usable response."),
             new ErrorResponse(429, "TooManyRequests", "The caller has exceeded a rate limit."),

@@ -1,0 +1,139 @@
+package io.wgfabric.scale.policy;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.scale.support.NamespaceTestBase;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.ContinuousPing;
+import io.wgfabric.simulation.internal.machine.TestFileUtils;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Tests that an unprivileged user on a node cannot keep a removal, a policy or a key rotation from taking effect. */
+@Tag("abuse")
+final class HostileLocalUserTest extends NamespaceTestBase {
+    private static final int PORT = 5432;
+
+    /** Binds a range of UDP ports. If the agent has one, it takes that port on many other loopback addresses. */
+    private static final String HOLD_PORTS = """
+            use IO::Socket::INET;
+            sub hold { my $s = IO::Socket::INET->new(Proto => 'udp', LocalAddr => $_[0], LocalPort => $_[1]); push @held, $s; $s }
+            for $port ($ARGV[0] .. $ARGV[1]) { hold('0.0.0.0', $port) or map { hold("127.81.0.$_", $port) } 1 .. 20 }
+            print STDERR "holding";
+            sleep 600
+            """;
+
+    private final NodeDriver db = addPeer("db");
+    private final NodeDriver web = addPeer("web");
+
+    HostileLocalUserTest() {
+        super(1);
+    }
+
+    private void holdPorts(int first, int last) {
+        Path log = db.host().disk().resolve("hold-" + first);
+        // Each process stays below the usual limit of 1,024 open files.
+        db.host()
+                .spawn(
+                        Map.of(),
+                        log,
+                        List.of(
+                                "setpriv",
+                                "--reuid",
+                                "nobody",
+                                "perl",
+                                "-e",
+                                HOLD_PORTS,
+                                Integer.toString(first),
+                                Integer.toString(last)));
+        await("the user to hold the ports", () -> TestFileUtils.read(log, 0).contains("holding"));
+    }
+
+    private boolean connects(NodeDriver from) {
+        return from.host().isConnectionRefused(db.v4(), PORT);
+    }
+
+    /** The laptop's agent is stopped first, as a thief would do, so that it keeps its tunnel. */
+    private void assertRevocationsTakeEffect(String name) {
+        NodeDriver laptop = addPeer(name);
+        await("the laptop to connect", () -> connects(laptop) && laptop.isDirect(db));
+        laptop.kill();
+        assertTrue(connects(laptop));
+
+        cluster.runCliJson("node", "remove", name, "--keep-token");
+        assertFalse(connects(laptop));
+        assertTrue(connects(web));
+
+        setPolicy();
+        assertFalse(connects(web));
+        removePolicy();
+    }
+
+    private String reconcileError() {
+        return cluster.restClient().get("/v1/nodes/db").path("reconcileError").asString("");
+    }
+
+    @Order(1)
+    @Test
+    void holdingTheAgentsPortsBlocksNothing() {
+        for (int first = 61_000; first < 65_000; first += 800) {
+            holdPorts(first, first + 799);
+        }
+        assertRevocationsTakeEffect("laptop-1");
+        assertEquals("", reconcileError());
+    }
+
+    @Order(2)
+    @Test
+    void holdingTheSparePortDoesNotStallKeyRotation() {
+        int spare = cluster.restClient()
+                .get("/v1/nodes/db")
+                .requiredAt("/endpoints/sparePort")
+                .asInt();
+        holdPorts(spare, spare);
+        ContinuousPing ping = web.startPing(db.v4());
+        assertEquals(0, ping.measureDuring(() -> cluster.rotateKeys(db)).lost());
+    }
+
+    @Order(3)
+    @Test
+    void netmapThatCannotBeStoredIsEnforcedAndReported() throws IOException {
+        Path netmap = db.host().dataDirectory().resolve("netmap.jws");
+        Path moved = Files.move(netmap, netmap.resolveSibling("moved"));
+        // The agent writes through no links, so every update fails as on a full disk.
+        Files.createSymbolicLink(netmap, moved);
+        assertRevocationsTakeEffect("laptop-2");
+        assertTrue(reconcileError().startsWith("cannot write"), reconcileError());
+        assertTrue(cluster.manager().runCli("node", "list").contains("online,degraded"));
+        assertTrue(db.runCli("peer", "status").contains("cannot apply its configuration"));
+
+        Files.move(moved, netmap, StandardCopyOption.REPLACE_EXISTING);
+        await("the agent to recover", () -> reconcileError().isEmpty());
+    }
+
+    @Order(4)
+    @Test
+    void rolloutListsNodeThatHasNotAppliedTheChange() {
+        db.pause();
+        try {
+            cluster.restClient().sendWithRetry("PUT", "/v1/policy", Map.of("rules", List.of()));
+            await("only db to be pending", () -> pendingNodes().equals(List.of("db")));
+        } finally {
+            db.unpause();
+        }
+        await("all nodes to confirm", () -> pendingNodes().isEmpty());
+    }
+
+    private List<String> pendingNodes() {
+        return cluster.restClient().get("/v1/rollout").required("pending").findValuesAsString("name");
+    }
+}
