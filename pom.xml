@@ -100,8 +100,8 @@
     <jackson.version>3.2.4</jackson.version>
     <jackson2.version>2.22.4</jackson2.version>
     <javalin.version>7.2.3</javalin.version>
-    <!-- Must match the Jetty version of the Javalin release. -->
-    <jetty.version>12.1.12</jetty.version>
+    <!-- Must be a patch release of the Jetty version that Javalin uses. -->
+    <jetty.version>12.1.15</jetty.version>
     <jetcd.version>0.8.7</jetcd.version>
     <jgroups.version>5.5.7.Final</jgroups.version>
     <jgroups-raft.version>1.1.4.Final</jgroups-raft.version>

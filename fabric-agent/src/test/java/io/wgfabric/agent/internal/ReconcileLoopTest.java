@@ -224,6 +224,7 @@ class ReconcileLoopTest {
         assertEquals("injected failure", agent.state().reconcileError());
 
         failing = null;
+        agent.loop().requestFullPass();
         converge();
         assertEquals(Set.of(unchanged, members.get(2).keys().main()), peerKeys());
         assertNull(agent.state().reconcileError());

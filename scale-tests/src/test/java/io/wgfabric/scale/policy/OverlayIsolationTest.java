@@ -2,11 +2,14 @@ package io.wgfabric.scale.policy;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.policy.FlowDriver.Flow;
 import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.cluster.NodeStartupException;
 import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import java.util.List;
 import java.util.Set;
@@ -221,16 +224,13 @@ final class OverlayIsolationTest extends MultiSiteTestBase {
     @Order(8)
     @Test
     void hostWithoutNftCannotJoin() {
-        NamespaceTestHost host = withoutNft(addHost("no-nft"));
-        var result = host.runProgram(List.of(
-                "peer",
-                "join",
-                "--name",
-                "no-nft",
-                "--token",
-                cluster.peerToken().text()));
-        assertFalse(result.ok());
-        assertTrue(result.reason().contains("install the package nftables"), result.reason());
+        NodeDriver node = cluster.createNode(NodeRole.PEER, withoutNft(addHost("no-nft")));
+
+        node.launch(cluster.peerToken());
+
+        String error =
+                assertThrows(NodeStartupException.class, node::awaitReady).toString();
+        assertTrue(error.contains("install the package nftables"), error);
         assertFalse(cluster.restClient().get("/v1/nodes").toString().contains("no-nft"));
     }
 

@@ -57,7 +57,11 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
      * The most recently applied route configuration. {@code generation} is {@link LinkMonitor}'s change count just
      * before it was applied.
      */
-    private record AppliedRouting(RouteConfig config, long generation, long appliedNanos) {}
+    private record AppliedRouting(
+            RouteConfig config,
+            long generation,
+            long appliedNanos,
+            @Nullable NetworkConfigException failure) {}
 
     /** @param ownKeys this node's past and present public keys; an interface with another key is not its own */
     AbstractWireGuardBackend(
@@ -267,12 +271,20 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
                 && last.config().equals(config)
                 && last.generation() == generation
                 && now - last.appliedNanos() < maxAge) {
+            NetworkConfigException failure = last.failure();
+            if (failure != null) {
+                throw failure;
+            }
             return;
         }
-        // If applying the rules fails, retry after a short delay rather than in every reconcile pass.
-        appliedRouting = new AppliedRouting(config, generation, now - maxAge + ROUTING_POLL_NANOS);
-        rules.apply(config);
-        appliedRouting = new AppliedRouting(config, generation, now);
+        try {
+            rules.apply(config);
+            appliedRouting = new AppliedRouting(config, generation, now, null);
+        } catch (NetworkConfigException e) {
+            // Retry after a short delay rather than in every reconcile pass.
+            appliedRouting = new AppliedRouting(config, generation, now - maxAge + ROUTING_POLL_NANOS, e);
+            throw e;
+        }
     }
 
     @Override

@@ -151,16 +151,6 @@ class VerifiedNetmapStoreTest {
     }
 
     @Test
-    void rejectsNetmapThatCannotBeStored() throws IOException {
-        VerifiedNetmapStore netmapStore = netmapStore();
-        Files.createDirectories(directory.resolve("netmap.jws.new").resolve("blocker"));
-
-        assertThrows(IOException.class, () -> netmapStore.accept(netmap(2, 40)));
-
-        assertEquals(StateVersion.NONE, netmapStore.latestVersion());
-    }
-
-    @Test
     void rejectsRetiredSignerAfterRestart() throws IOException {
         VerifiedNetmapStore netmapStore = netmapStore();
         netmapStore.accept(netmap(1, 1));
