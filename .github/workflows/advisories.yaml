@@ -24,11 +24,11 @@ jobs:
         with:
           environment-name: scan
           create-args: osv-scanner=2.2.2
-      - name: Build the bills of materials
+      - name: Build the bill of materials
         run: |
           mvn -B -q package -DskipTests
-          for module in fabric-cli simulation; do cp "$module/target/sbom.json" "$module.cdx.json"; done
+          cp fabric-cli/target/sbom.json fabric-cli.cdx.json
       - name: Look up the advisories
         run: >-
           micromamba run -n scan osv-scanner scan source --no-call-analysis go
-          --lockfile fabric-cli.cdx.json --lockfile simulation.cdx.json --lockfile fabric-netstack/src/main/go/go.mod
+          --lockfile fabric-cli.cdx.json --lockfile fabric-netstack/src/main/go/go.mod

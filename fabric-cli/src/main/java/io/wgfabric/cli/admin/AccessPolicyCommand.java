@@ -105,7 +105,8 @@ public final class AccessPolicyCommand {
                 if (e.status() == HttpURLConnection.HTTP_PRECON_FAILED) {
                     throw new IOException(
                             input.file() + " is based on version " + version + " of the policy, which is no longer"
-                                    + " the active one; edit the output of 'fabric policy show' again, or use --force",
+                                    + " the active one; edit the output of 'fabric policy show' again, or delete"
+                                    + " the file's '# version' line to apply it regardless",
                             e);
                 }
                 throw e;

@@ -54,6 +54,9 @@ public final class ClusterStatusCommand extends AbstractApiCommand {
                 .map(state -> status.nodes().getOrDefault(state, 0) + " " + state)
                 .collect(Collectors.joining(", "));
         appendField(out, "Nodes", status.nodes().getOrDefault("total", 0) + ": " + counts);
+        if (status.degradedNodes() > 0) {
+            appendField(out, "Degraded", status.degradedNodes() + " of the online nodes; see 'fabric node list'");
+        }
         appendField(out, "Tokens", status.tokens());
         StatusResponse.PolicyProblems policy = status.policy();
         if (policy != null) {

@@ -40,7 +40,8 @@ const severityClass = (issues) => (issues.some((issue) => issue.critical) ? "gra
 
 /** Renders the issue badge in the header. Fetches the node list only if the cluster status suggests an issue. */
 export async function renderBadge(container, cluster) {
-  const allHealthy = cluster.nodes.online === cluster.nodes.total && cluster.managers.every((manager) => ACTIVE_RAFT_ROLES.includes(manager.role));
+  const allHealthy = cluster.nodes.online === cluster.nodes.total && !cluster.degradedNodes
+    && cluster.managers.every((manager) => ACTIVE_RAFT_ROLES.includes(manager.role));
   const issues = findIssues(cluster, allHealthy ? [] : await list("/v1/nodes"));
   container.replaceChildren(issues.length === 0 ? "" : el("a", { class: `badge ${severityClass(issues)}`, href: "#overview" }, summary(issues)));
 }

@@ -114,6 +114,7 @@ final class HostileLocalUserTest extends NamespaceTestBase {
         assertRevocationsTakeEffect("laptop-2");
         assertTrue(reconcileError().startsWith("cannot write"), reconcileError());
         assertTrue(cluster.manager().runCli("node", "list").contains("online,degraded"));
+        assertEquals(1, cluster.runCliJson("status").required("degradedNodes").asInt());
         assertTrue(db.runCli("peer", "status").contains("cannot apply its configuration"));
 
         Files.move(moved, netmap, StandardCopyOption.REPLACE_EXISTING);

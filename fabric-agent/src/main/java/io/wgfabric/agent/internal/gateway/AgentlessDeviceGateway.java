@@ -176,10 +176,7 @@ public final class AgentlessDeviceGateway {
         Set<PublicKey> allowed =
                 netmap.devices().stream().map(device -> device.keys().main()).collect(Collectors.toSet());
         boolean keepsRemovedDevice = !removed && (permitted == null || !allowed.containsAll(permitted));
-        permitted = !keepsRemovedDevice
-                        || runLoggingErrors(() -> tunnel(currentKeys).tearDown())
-                ? allowed
-                : null;
+        permitted = !keepsRemovedDevice || runLoggingErrors(this::deleteInterface) ? allowed : null;
     }
 
     private boolean hasUnreportedHandshake(ObservedPeerState entry) {
@@ -342,6 +339,15 @@ public final class AgentlessDeviceGateway {
             connectedDevices = Map.of();
         }
         return ports;
+    }
+
+    /** Like {@link #tearDown}, but keeps the keys. */
+    public void deleteInterface() {
+        GatewayKeys currentKeys = keys;
+        if (currentKeys != null) {
+            tunnel(currentKeys).tearDown();
+            connectedDevices = Map.of();
+        }
     }
 
     /** Stops managing the WireGuard interface that serves agentless clients, without deleting it. */

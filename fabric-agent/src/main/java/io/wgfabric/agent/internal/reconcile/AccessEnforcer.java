@@ -56,10 +56,12 @@ final class AccessEnforcer {
         }
         gateway.removeStalePeers(netmap, self);
         PacketFilterStatus filter = host.applyPacketFilter(netmap, self);
-        filterListener.accept(filter);
+
         if (filter.blocksTunnel()) {
             deleteInterfaces();
         }
+        // Only now, or the node could report that its tunnel is down although it is not.
+        filterListener.accept(filter);
         return !filter.blocksTunnel();
     }
 
@@ -94,18 +96,19 @@ final class AccessEnforcer {
         try {
             deleteInterfaces();
             enforced = netmap;
-        } catch (IOException | RuntimeException e) {
+        } catch (RuntimeException e) {
             LOGGER.log(Level.ERROR, "Cannot delete the interfaces: {0}", e.getMessage());
             enforced = null;
         }
     }
 
-    void deleteInterfaces() throws IOException {
+    /** Keeps all keys, so that the node can recover without a manager. */
+    void deleteInterfaces() {
         paths.suspend();
         try {
             tunnel.tearDown();
         } finally {
-            gateway.tearDown();
+            gateway.deleteInterface();
         }
     }
 }

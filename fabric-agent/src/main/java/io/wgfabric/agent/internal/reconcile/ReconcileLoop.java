@@ -221,6 +221,7 @@ public final class ReconcileLoop {
             if (receiver.isQuarantined()) {
                 passFailure = "the node is quarantined or pending approval";
                 enforcer.deleteInterfaces();
+                gateway.tearDown();
                 scope.requestFullPass();
                 return ReconcileScheduler.RESYNC_INTERVAL;
             }

@@ -7,13 +7,13 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.peering.RoutePlan;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -88,9 +88,16 @@ final class RevocationPlanner {
                 .getOrDefault(peer.id(), Set.of());
     }
 
-    /** Returns false if a netmap differs from an earlier one at most by additional nodes. */
+    /** Returns false if a netmap differs from an earlier one at most by additional nodes and new endpoints. */
     static boolean mayRevoke(Netmap before, Netmap after) {
-        return !before.header().equals(after.header()) || !new HashSet<>(after.members()).containsAll(before.members());
+        return !before.header().equals(after.header())
+                || !withoutEndpoints(after).containsAll(withoutEndpoints(before));
+    }
+
+    private static Set<Member> withoutEndpoints(Netmap netmap) {
+        return netmap.members().stream()
+                .map(member -> member.withEndpoints(NodeEndpoints.NONE))
+                .collect(Collectors.toSet());
     }
 
     private static Map<PublicKey, Member> peersByKey(Netmap netmap, Member self) {

@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param managers all managers, including unreachable ones
  * @param voters the IDs of the voting managers
  * @param nodes the node count per status, and {@code total}; active devices are not counted
+ * @param degradedNodes the number of online nodes that cannot completely apply their configuration
  * @param tokens the number of stored join tokens, including unusable ones
  * @param pools the networks from which overlay addresses are allocated
  * @param engine the replication engine and its version, such as {@code jgroups-raft 1.1.4.Final}
@@ -52,6 +53,7 @@ public record StatusResponse(
         List<ManagerInfo> managers,
         List<String> voters,
         SortedMap<String, Integer> nodes,
+        int degradedNodes,
         int tokens,
         List<Prefix> pools,
         String engine,

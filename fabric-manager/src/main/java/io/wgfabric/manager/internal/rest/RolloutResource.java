@@ -11,10 +11,14 @@ import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /** The REST endpoint that tells which nodes have not applied a change yet. */
 final class RolloutResource {
+    private static final Duration AGENT_START_TIME = Duration.ofMinutes(1);
+
     private final RestApiDependencies context;
     private final AsyncRestResponder support;
 
@@ -35,16 +39,30 @@ final class RolloutResource {
                     view.stateVersion().epoch(), new Revision(exchange.numberParam("revision", latest, 0, latest)));
             List<PendingNode> pending = view.nodes().stream()
                     .filter(this::hasRunningTunnel)
-                    .flatMap(node -> context.presence().last(node.id()).stream()
-                            .map(NodePresenceTracker.LastHeartbeat::heartbeat)
-                            .filter(heartbeat -> !hasApplied(view, node, heartbeat, target))
-                            .map(heartbeat -> new PendingNode(node.name(), heartbeat.reconcileError())))
+                    .flatMap(node -> asPending(view, node, target).stream())
                     .toList();
             return new RolloutResponse(
                     target.revision(),
                     pending.size(),
                     pending.stream().limit(RolloutResponse.MAX_NODES).toList());
         });
+    }
+
+    private Optional<PendingNode> asPending(FabricStateView view, Node node, StateVersion target) {
+        Heartbeat heartbeat = context.presence()
+                .last(node.id())
+                .map(NodePresenceTracker.LastHeartbeat::heartbeat)
+                .orElse(null);
+        if (heartbeat == null) {
+            // Either the node's agent has yet to start, or the managers have restarted and it has yet to reconnect.
+            boolean isNew = node.joined()
+                    .plus(AGENT_START_TIME)
+                    .isAfter(context.fabric().time());
+            return isNew ? Optional.empty() : Optional.of(new PendingNode(node.name(), null));
+        }
+        return hasApplied(view, node, heartbeat, target)
+                ? Optional.empty()
+                : Optional.of(new PendingNode(node.name(), heartbeat.reconcileError()));
     }
 
     private boolean hasRunningTunnel(Node node) {

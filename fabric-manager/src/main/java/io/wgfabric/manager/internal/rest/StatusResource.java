@@ -110,6 +110,7 @@ final class StatusResource {
                         .toList(),
                 log.voters().stream().map(id -> nodeId(id, log)).toList(),
                 countByStatus(context, view),
+                countDegraded(view),
                 view.tokens().size(),
                 cluster.pools(),
                 context.fabric().log().engine(),
@@ -160,6 +161,17 @@ final class StatusResource {
             return ManagerRole.LEARNER;
         }
         return member.equals(log.leader()) ? ManagerRole.LEADER : ManagerRole.FOLLOWER;
+    }
+
+    private int countDegraded(FabricStateView view) {
+        return (int) view.nodes().stream()
+                .filter(Node::isActive)
+                .filter(node -> context.presence()
+                        .last(node.id())
+                        .filter(last -> last.heartbeat().reconcileError() != null
+                                && !context.presence().isOffline(node.id()))
+                        .isPresent())
+                .count();
     }
 
     static SortedMap<String, Integer> countByStatus(RestApiDependencies context, FabricStateView view) {

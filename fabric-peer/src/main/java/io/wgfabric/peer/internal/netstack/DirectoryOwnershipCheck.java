@@ -55,11 +55,12 @@ final class DirectoryOwnershipCheck {
                 "cannot run the network helper in " + directory + ": " + reason + ", or choose another data directory");
     }
 
-    /** Many systems give each user a group of the same name, and make new directories writable for it. */
+    /** Many systems give each user a group of the same name, and make new directories writable for it. Container
+     * images often do the same for root's group. */
     private static boolean isWritableByOthers(Path path, PosixFileAttributes attributes) throws IOException {
         Set<PosixFilePermission> mode = attributes.permissions();
-        boolean sharesGroup =
-                !attributes.group().getName().equals(attributes.owner().getName());
+        boolean sharesGroup = !List.of("root", attributes.owner().getName())
+                .contains(attributes.group().getName());
         boolean writable = mode.contains(PosixFilePermission.OTHERS_WRITE)
                 || (sharesGroup && mode.contains(PosixFilePermission.GROUP_WRITE));
         return writable && ((int) Files.getAttribute(path, "unix:mode") & STICKY) == 0;
