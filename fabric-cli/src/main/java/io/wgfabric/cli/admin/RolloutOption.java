@@ -3,6 +3,7 @@ package io.wgfabric.cli.admin;
 import static io.wgfabric.cli.output.CountFormat.pluralize;
 
 import io.wgfabric.cli.output.OutputPrinter;
+import io.wgfabric.cli.output.Terminal;
 import io.wgfabric.manager.client.FabricClientException;
 import io.wgfabric.manager.internal.client.RestFabricClient;
 import io.wgfabric.manager.internal.rest.messages.ApiResponses.RolloutResponse;
@@ -48,7 +49,7 @@ final class RolloutOption {
 
     private static RolloutResponse await(RestFabricClient api, OutputPrinter printer) {
         long start = System.nanoTime();
-        boolean showProgress = System.console() != null;
+        boolean showProgress = Terminal.isStdoutTty();
         RolloutResponse rollout = api.getRollout(null).value();
         while (rollout.pendingCount() > 0 && System.nanoTime() - start < TIMEOUT.toNanos()) {
             if (showProgress && System.nanoTime() - start > PROGRESS_DELAY.toNanos()) {

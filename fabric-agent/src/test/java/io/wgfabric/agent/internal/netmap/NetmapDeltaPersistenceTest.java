@@ -140,19 +140,19 @@ class NetmapDeltaPersistenceTest {
     }
 
     @Test
-    void rejectsDeltaThatCannotBeStored() throws IOException {
+    void storesDeltasInOrderOnceTheDiskWorksAgain() throws IOException {
         VerifiedNetmapStore netmapStore = netmapStore();
         netmapStore.accept(full(1));
         Path backup = directory.resolve("aside");
         Files.move(file(), backup);
 
-        assertThrows(IOException.class, () -> netmapStore.acceptDelta(delta(1, 2)));
-
-        assertEquals(1, currentRevision(netmapStore));
-        assertEquals(version(1), netmapStore.latestVersion());
-        Files.move(backup, file());
         netmapStore.acceptDelta(delta(1, 2));
-        assertEquals(2, currentRevision(restored()));
+        assertEquals(2, currentRevision(netmapStore));
+        assertNotNull(netmapStore.storageError());
+
+        Files.move(backup, file());
+        netmapStore.acceptDelta(delta(2, 3));
+        assertEquals(3, currentRevision(restored()));
     }
 
     /** Tests recovery from a truncated netmap file. A crash during a write can truncate the file at any byte. */

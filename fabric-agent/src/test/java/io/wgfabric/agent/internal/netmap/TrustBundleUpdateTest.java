@@ -2,6 +2,7 @@ package io.wgfabric.agent.internal.netmap;
 
 import static io.wgfabric.agent.internal.TestFixtures.assertFailsWith;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.wgfabric.api.common.ClusterId;
@@ -119,7 +120,9 @@ class TrustBundleUpdateTest {
         String last = netmap(3, newCa, retired, retired);
         Path blocker = store.directory().resolve("trust-bundle.json.new").resolve("blocker");
         Files.createDirectories(blocker);
-        assertThrows(IOException.class, () -> netmapStore(store).accept(last));
+        VerifiedNetmapStore blocked = netmapStore(store);
+        blocked.accept(last);
+        assertNotNull(blocked.storageError());
 
         VerifiedNetmapStore restarted = netmapStore(store);
         var result = restarted.restore(store.netmapFile().read().orElseThrow());

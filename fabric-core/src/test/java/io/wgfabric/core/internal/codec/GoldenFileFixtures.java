@@ -243,7 +243,7 @@ public final class GoldenFileFixtures {
         commands.put("approve-node-1", new Command.ApproveNode(NODE));
         commands.put(
                 "set-mesh-settings-1",
-                new Command.SetMeshSettings(new MeshSettings(Topology.HUB, Duration.ofDays(30))));
+                new Command.SetMeshSettings(new MeshSettings(Topology.HUB, Duration.ofDays(30), 50), "0123abcd"));
         commands.put("set-mesh-settings-1-nulls", new Command.SetMeshSettings(MeshSettings.DEFAULT));
         commands.put("set-preshared-keys-1", new InternalCommand.SetPresharedKeys(2, 1, bytes(61, 0x6c)));
         commands.put("set-preshared-keys-1-nulls", new InternalCommand.SetPresharedKeys(2, 0, null));
@@ -254,6 +254,8 @@ public final class GoldenFileFixtures {
                 new InternalCommand.AdvertiseRoutes(
                         NODE, List.of(Prefix.parse("192.168.7.0/24"), Prefix.parse("::/0"))));
         commands.put("approve-routes-1", new Command.ApproveRoutes(NODE, List.of(Prefix.parse("192.168.7.0/24"))));
+        commands.put("approve-routes-1-conditional", new Command.ApproveRoutes(NODE, List.of(), true, "0123abcd"));
+        commands.put("tag-node-1-conditional", new Command.TagNode(NODE, new TreeSet<>(), "0123abcd"));
         commands.put("end-quarantine-1", new InternalCommand.EndQuarantine(NODE, LATER));
         commands.put("set-time-1", new Command.SetTime());
         commands.put("renew-device-1", new Command.RenewDevice(NODE, Duration.ofDays(90)));
@@ -261,7 +263,7 @@ public final class GoldenFileFixtures {
         commands.put("renew-node-1", new Command.RenewNode(NODE));
         commands.put("rename-node-1", new Command.RenameNode(NODE, new NodeName("web-2")));
         commands.put("tag-node-1", new Command.TagNode(NODE, new TreeSet<>(List.of("blue", "edge"))));
-        commands.put("set-policy-1", new Command.SetPolicy(POLICY));
+        commands.put("set-policy-1", new Command.SetPolicy(POLICY, false, "7"));
         commands.put("set-policy-1-nulls", new Command.SetPolicy(new AccessPolicy(null, List.of(), null)));
         commands.put("change-dns-1", new Command.ChangeDns("corp.example", DNS.records(), List.of(new DnsName("old"))));
         commands.put(

@@ -13,6 +13,7 @@ import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 
 /** The REST endpoint that tells which nodes have not applied a change yet. */
@@ -77,7 +78,7 @@ final class RolloutResource {
         return !new StateVersion(heartbeat.epoch(), heartbeat.applied()).isBefore(target)
                 || context.netmaps()
                         .at(view, node.id(), StateVersion.NONE)
-                        .filter(current -> current.digest().equals(heartbeat.digest()))
+                        .filter(current -> Objects.equals(current.digest(), heartbeat.digest()))
                         .isPresent();
     }
 }
