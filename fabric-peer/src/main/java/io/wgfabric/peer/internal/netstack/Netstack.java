@@ -190,6 +190,10 @@ public final class Netstack implements Closeable {
                     + " timed out; check that the node is online and the access policy allows it");
         } catch (HelperChannel.RequestFailedException e) {
             String message = "Cannot connect to " + remote + ": " + e.getMessage();
+            if (message.endsWith("no route to host") || message.endsWith("network is unreachable")) {
+                // The helper's routes differ from the ones checked above while they are being changed.
+                throw new NoRouteToHostException(message);
+            }
             throw message.endsWith("refused") ? new ConnectException(message) : new SocketException(message);
         }
     }
