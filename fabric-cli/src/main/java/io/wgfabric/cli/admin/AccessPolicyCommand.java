@@ -10,6 +10,7 @@ import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.InputFile;
 import io.wgfabric.cli.support.InputFileOption;
 import io.wgfabric.cli.support.LazySubcommands;
+import io.wgfabric.manager.client.FabricClientException;
 import io.wgfabric.manager.client.ManagerResponse;
 import io.wgfabric.manager.client.model.PolicyImpact;
 import io.wgfabric.manager.client.model.PolicyResponse;
@@ -18,9 +19,13 @@ import io.wgfabric.manager.client.model.UnfilteredNode;
 import io.wgfabric.manager.internal.client.RestFabricClient;
 import io.wgfabric.manager.internal.rest.routing.StrictYamlParser;
 import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -49,8 +54,12 @@ public final class AccessPolicyCommand {
     private static final int MAX_BYTES = 64 << 10;
     private static final String FILE_FORMAT = "The file is YAML or JSON. See docs/reference/policy.md.";
 
-    private static AccessPolicy read(InputFile file) throws IOException {
-        JsonNode tree = StrictYamlParser.parse(file.read(MAX_BYTES), file.toString(), "rules");
+    /** The comment with which {@code policy show} starts its output. */
+    private static final Pattern VERSION_COMMENT =
+            Pattern.compile("^# version ([0-9]{1,9}), set by ", Pattern.MULTILINE);
+
+    private static AccessPolicy parse(InputFile file, byte[] content) {
+        JsonNode tree = StrictYamlParser.parse(content, file.toString(), "rules");
         AccessPolicy policy = YamlCodec.convert(tree, AccessPolicy.class, file.toString());
         policy.inputError().ifPresent(error -> {
             throw new IllegalArgumentException(file + ": " + error);
@@ -64,6 +73,9 @@ public final class AccessPolicyCommand {
                 names = "--merge-tenants",
                 description = "Confirm a change that connects tenants or removes the rules of a tenant.")
         boolean mergeTenants;
+
+        @Mixin
+        RolloutOption rollout = new RolloutOption();
     }
 
     @Command(
@@ -77,12 +89,34 @@ public final class AccessPolicyCommand {
         @Mixin
         private InputFileOption input = new InputFileOption();
 
+        @Option(
+                names = "--force",
+                description = "Apply a file from 'fabric policy show' although the policy has changed since then.")
+        private boolean force;
+
+        private ManagerResponse<PolicyImpact> apply() throws IOException {
+            byte[] content = input.file().read(MAX_BYTES);
+            AccessPolicy policy = parse(input.file(), content);
+            Matcher comment = VERSION_COMMENT.matcher(new String(content, StandardCharsets.UTF_8));
+            String version = !force && comment.find() ? comment.group(1) : null;
+            try {
+                return client.api().setPolicy(policy, mergeTenants, version);
+            } catch (FabricClientException e) {
+                if (e.status() == HttpURLConnection.HTTP_PRECON_FAILED) {
+                    throw new IOException(
+                            input.file() + " is based on version " + version + " of the policy, which is no longer"
+                                    + " the active one; edit the output of 'fabric policy show' again, or delete"
+                                    + " the file's '# version' line to apply it regardless",
+                            e);
+                }
+                throw e;
+            }
+        }
+
         @Override
         protected void run() throws IOException {
-            AccessPolicy policy = read(input.file());
-            printer.print(
-                    client.api().setPolicy(policy, mergeTenants),
-                    effect -> "Applied the policy: " + formatSummary(effect));
+            printer.print(apply(), effect -> "Applied the policy: " + formatSummary(effect));
+            rollout.report(client.api(), printer);
         }
     }
 
@@ -109,7 +143,7 @@ public final class AccessPolicyCommand {
 
         @Override
         protected void run() throws IOException {
-            AccessPolicy policy = read(input.file());
+            AccessPolicy policy = parse(input.file(), input.file().read(MAX_BYTES));
             ManagerResponse<PolicyImpact> response = client.api().testPolicy(policy);
             List<String> failures = response.value().failures();
             String failureLines =
@@ -224,11 +258,15 @@ public final class AccessPolicyCommand {
             }
             // The policy is sent back as received, because an unknown field could restrict access.
             JsonNode policy = history.json().path(versions.indexOf(target)).path("policy");
+            String etag = Integer.toString(newest);
             printer.print(
-                    policy.isMissingNode() ? api.removePolicy(mergeTenants) : api.setPolicyJson(policy, mergeTenants),
+                    policy.isMissingNode()
+                            ? api.removePolicy(mergeTenants, etag)
+                            : api.setPolicyJson(policy, mergeTenants, etag),
                     effect -> policy.isMissingNode()
                             ? "Removed the policy: all traffic between nodes is allowed.\n" + formatImpact(effect)
                             : "Restored policy version " + target + ": " + formatSummary(effect));
+            rollout.report(client.api(), printer);
         }
     }
 }

@@ -17,6 +17,7 @@ import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.output.YamlCodec;
 import io.wgfabric.cli.support.InputFile;
+import io.wgfabric.manager.internal.rest.messages.ApiRequests;
 import io.wgfabric.manager.internal.rest.messages.ApiRequests.IdentityProviderSettings;
 import io.wgfabric.manager.internal.rest.routing.StrictYamlParser;
 import io.wgfabric.protocol.internal.codec.Json;
@@ -77,16 +78,31 @@ public record DeclarativeClusterConfig(
         }
     }
 
-    /** Mesh-wide settings. {@code rotateEvery} is the key rotation interval, such as {@code 30d}, or null for never. */
+    /**
+     * Mesh-wide settings.
+     *
+     * @param rotateEvery the key rotation interval, such as {@code 30d}; null for never
+     * @param relayRate see {@link RelayRateFormat}; null for the default
+     */
     record MeshConfig(
             String topology,
             @Nullable String rotateEvery,
+            @Nullable String relayRate,
             @Nullable Boolean presharedKeys) {
         MeshConfig {
             Duration interval = rotateEvery == null ? null : TimeFormat.parseDuration(rotateEvery);
-            var unused = new MeshSettings(Topology.parse(topology), interval); // validates the settings
+            Integer mbps = new MeshSettings(Topology.parse(topology), interval, toMbps(relayRate)).relayMbps();
             rotateEvery = normalizeDuration(rotateEvery);
+            relayRate = mbps == null ? null : RelayRateFormat.format(mbps);
             presharedKeys = falseToNull(presharedKeys);
+        }
+
+        private static @Nullable Integer toMbps(@Nullable String rate) {
+            return rate == null ? null : RelayRateFormat.parse(rate);
+        }
+
+        ApiRequests.MeshSettingsRequest toRequest() {
+            return new ApiRequests.MeshSettingsRequest(topology, toSeconds(rotateEvery), toMbps(relayRate));
         }
     }
 

@@ -176,6 +176,9 @@ public final class NodeCommand {
                 description = "Quarantine duration, e.g. 15m or 7d. Default: until 'fabric node release'.")
         private @Nullable Duration duration;
 
+        @Mixin
+        private RolloutOption rollout = new RolloutOption();
+
         @Override
         protected void run() throws IOException {
             printer.print(client.api().quarantineNode(node, reason, duration), row -> {
@@ -184,6 +187,7 @@ public final class NodeCommand {
                         : " until " + Objects.toString(row.lifecycle().statusUntil(), "");
                 return "Quarantined node " + row.name() + until + ": " + reason + "\n";
             });
+            rollout.report(client.api(), printer);
         }
     }
 
@@ -331,7 +335,7 @@ public final class NodeCommand {
                                 + "': use +TAG to add a tag to node " + node + ", or -TAG to remove an existing one");
                     }
                 }
-                response = api.setTags(node, tags);
+                response = api.setTags(node, tags, response.value().etag());
             }
             printer.print(
                     response,
@@ -440,12 +444,16 @@ public final class NodeCommand {
         @Mixin
         private ConfirmationPrompt confirmation = new ConfirmationPrompt();
 
+        @Mixin
+        private RolloutOption rollout = new RolloutOption();
+
         @Override
         protected void run() throws IOException {
             confirmation.require("Permanently remove node " + node + "?");
             printer.print(
                     client.api().removeNode(node, reason, keepToken).json(),
                     () -> "Removed node " + node + (keepToken ? ".\n" : " and revoked its join token.\n"));
+            rollout.report(client.api(), printer);
         }
     }
 
@@ -475,7 +483,7 @@ public final class NodeCommand {
                     node.id(),
                     node.name(),
                     TableCellFormatter.role(node.role()),
-                    colorStatus(node.lifecycle().status()),
+                    statusCell(node),
                     TableCellFormatter.join(node.addresses()),
                     TimeFormat.formatRelative(node.lastSeen(), now),
                     text(node.rotation())));
@@ -508,6 +516,14 @@ public final class NodeCommand {
                 .map(HeartbeatInfo::traffic)
                 .map(traffic -> bytes(traffic.receivedBytes()) + "/" + bytes(traffic.sentBytes()))
                 .orElse("-");
+    }
+
+    private static Object statusCell(NodeInfo node) {
+        String status = node.lifecycle().status();
+        HeartbeatInfo heartbeat = node.heartbeat();
+        return status.equals("online") && heartbeat != null && heartbeat.reconcileError() != null
+                ? AnsiColor.YELLOW.of("online,degraded")
+                : colorStatus(status);
     }
 
     static Object colorStatus(String status) {

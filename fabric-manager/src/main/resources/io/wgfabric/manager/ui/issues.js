@@ -21,6 +21,7 @@ function nodeIssues(node, cluster) {
   if (node.cause?.startsWith("cannot pass traffic")) return issue(true, [node.cause]);
   if (node.status === "offline") return issue(true, ["went offline ", relativeTime(node.statusSince), ". Check its agent, or remove the node if it no longer exists."], "Remove");
   if (node.status === "suspect") return issue(false, ["is missing heartbeats"]);
+  if (node.reconcileError) return issue(true, [`cannot apply its configuration: ${node.reconcileError}`]);
   if (node.drift) return issue(true, [`has configuration drift: ${node.drift}`], "Quarantine");
   return [];
 }
@@ -39,7 +40,8 @@ const severityClass = (issues) => (issues.some((issue) => issue.critical) ? "gra
 
 /** Renders the issue badge in the header. Fetches the node list only if the cluster status suggests an issue. */
 export async function renderBadge(container, cluster) {
-  const allHealthy = cluster.nodes.online === cluster.nodes.total && cluster.managers.every((manager) => ACTIVE_RAFT_ROLES.includes(manager.role));
+  const allHealthy = cluster.nodes.online === cluster.nodes.total && !cluster.degradedNodes
+    && cluster.managers.every((manager) => ACTIVE_RAFT_ROLES.includes(manager.role));
   const issues = findIssues(cluster, allHealthy ? [] : await list("/v1/nodes"));
   container.replaceChildren(issues.length === 0 ? "" : el("a", { class: `badge ${severityClass(issues)}`, href: "#overview" }, summary(issues)));
 }

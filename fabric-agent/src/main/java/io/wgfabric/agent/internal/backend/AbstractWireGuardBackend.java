@@ -9,6 +9,7 @@ import io.wgfabric.agent.internal.wireguard.InterfaceCounters;
 import io.wgfabric.agent.internal.wireguard.ObservedInterfaceState;
 import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.internal.wireguard.PeerConfig;
+import io.wgfabric.agent.internal.wireguard.PortInUseException;
 import io.wgfabric.agent.internal.wireguard.RouteConfig;
 import io.wgfabric.agent.internal.wireguard.WireGuardBackend;
 import io.wgfabric.agent.internal.wireguard.WireGuardChange;
@@ -46,13 +47,21 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
     private final LinkStateCache cache;
     private final PolicyRoutingRules rules;
     private final Set<PublicKey> ownKeys;
+
+    /** The interfaces that belonged to this node when they were last read. */
+    private final Set<String> ownInterfaces = new HashSet<>();
+
     private @Nullable AppliedRouting appliedRouting;
 
     /**
      * The most recently applied route configuration. {@code generation} is {@link LinkMonitor}'s change count just
      * before it was applied.
      */
-    private record AppliedRouting(RouteConfig config, long generation, long appliedNanos) {}
+    private record AppliedRouting(
+            RouteConfig config,
+            long generation,
+            long appliedNanos,
+            @Nullable NetworkConfigException failure) {}
 
     /** @param ownKeys this node's past and present public keys; an interface with another key is not its own */
     AbstractWireGuardBackend(
@@ -139,6 +148,7 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
     private ObservedInterfaceState read(
             String name, Iproute2Client.@Nullable LinkSnapshot snapshot, @Nullable Set<PublicKey> peerFilter) {
         if (snapshot == null) {
+            ownInterfaces.remove(name);
             return ObservedInterfaceState.absent();
         }
         WireGuardState state;
@@ -152,7 +162,9 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
             }
             throw e;
         }
+        ownInterfaces.remove(name);
         requireOwned(name, state);
+        ownInterfaces.add(name);
         Iproute2Client.LinkState link = snapshot.link();
         return new ObservedInterfaceState(
                 true,
@@ -259,12 +271,20 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
                 && last.config().equals(config)
                 && last.generation() == generation
                 && now - last.appliedNanos() < maxAge) {
+            NetworkConfigException failure = last.failure();
+            if (failure != null) {
+                throw failure;
+            }
             return;
         }
-        // If applying the rules fails, retry after a short delay rather than in every reconcile pass.
-        appliedRouting = new AppliedRouting(config, generation, now - maxAge + ROUTING_POLL_NANOS);
-        rules.apply(config);
-        appliedRouting = new AppliedRouting(config, generation, now);
+        try {
+            rules.apply(config);
+            appliedRouting = new AppliedRouting(config, generation, now, null);
+        } catch (NetworkConfigException e) {
+            // Retry after a short delay rather than in every reconcile pass.
+            appliedRouting = new AppliedRouting(config, generation, now - maxAge + ROUTING_POLL_NANOS, e);
+            throw e;
+        }
     }
 
     @Override
@@ -281,13 +301,26 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
     public final void tearDown() {
         cache.invalidate();
         for (String name : List.of(names.get(ObservedWireGuardState.SPARE), names.get(ObservedWireGuardState.MAIN))) {
-            if (read(name, iproute.query(List.of(name)).get(name), Set.of()).exists()) {
+            if (existsAndIsOwned(name)) {
                 delete(name);
+                ownInterfaces.remove(name);
             } else {
                 cleanUp(name);
             }
         }
         cache.invalidate();
+    }
+
+    /** Falls back to the last read, because an interface that can no longer be configured must still be deleted. */
+    private boolean existsAndIsOwned(String name) {
+        try {
+            return read(name, iproute.query(List.of(name)).get(name), Set.of()).exists();
+        } catch (NetworkConfigException e) {
+            if (ownInterfaces.contains(name)) {
+                return true;
+            }
+            throw e;
+        }
     }
 
     private final class LinkChangeApplier implements WireGuardChange.LinkVisitor {
@@ -317,7 +350,7 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
             iproute.setLooseRpFilter(name);
             ProcessRunner.Result result = iproute.bringUp(name);
             if (!result.isSuccess() && result.stderr().contains("Address already in use")) {
-                throw portInUse(name, readState(name).listenPort());
+                throw new PortInUseException(name, readState(name).listenPort());
             }
             Iproute2Client.checkSuccess(result, "cannot bring up interface " + name);
             awaitUp(name);
@@ -336,12 +369,7 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
             } else if (before.listenPort() != 0) {
                 bind(name, before.listenPort());
             }
-            throw portInUse(name, change.port());
-        }
-
-        private NetworkConfigException portInUse(String name, int port) {
-            return new NetworkConfigException("interface " + name + " cannot listen on UDP port " + port
-                    + ": port is in use; stop the program that uses it, or choose a different port for this node");
+            throw new PortInUseException(name, change.port());
         }
 
         /** Sets the interface's private key. The same request carries the first batch of peers; the rest follow. */

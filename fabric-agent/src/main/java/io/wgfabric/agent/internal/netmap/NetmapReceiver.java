@@ -16,13 +16,13 @@ import io.wgfabric.protocol.internal.netmap.SignedNetmap;
 import io.wgfabric.protocol.internal.netmap.VerifiedNetmap;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import io.wgfabric.protocol.internal.wire.ProbeMessages.ProbeInstruction;
-import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Receives netmaps and this node's membership status from the managers. Readable from any thread. */
@@ -146,8 +146,16 @@ public final class NetmapReceiver implements AutoCloseable {
         return removalReason;
     }
 
-    private interface NetmapUpdate {
-        Netmap apply() throws IOException;
+    /** Returns why the current netmap is only in memory, or null if it is stored. */
+    public @Nullable String storageError() {
+        return netmapStore.storageError();
+    }
+
+    /** Stores the current netmap if that has failed before. */
+    public void retryStorage() {
+        if (storageError() != null) {
+            netmapStore.flush();
+        }
     }
 
     /** Makes a verified netmap the current one, if it contains this node. */
@@ -188,9 +196,9 @@ public final class NetmapReceiver implements AutoCloseable {
         }
 
         /** Applies a netmap update. Returns whether the watch stream is still usable. */
-        private boolean tryApply(NetmapUpdate update) {
+        private boolean tryApply(Supplier<Netmap> update) {
             try {
-                accept(update.apply());
+                accept(update.get());
                 return true;
             } catch (MissedNetmapDeltaException e) {
                 LOGGER.log(Level.INFO, "Requesting a full netmap: {0}", e.getMessage());
@@ -198,8 +206,6 @@ public final class NetmapReceiver implements AutoCloseable {
                 LOGGER.log(
                         Level.WARNING, "Ignoring an invalid network configuration from a manager: {0}", e.getMessage());
                 client.demoteStreamManager();
-            } catch (IOException e) {
-                LOGGER.log(Level.ERROR, e.getMessage());
             }
             return false;
         }

@@ -111,7 +111,7 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
      * @param departed the nodes that have left the netmap
      * @return whether the result affects more than the WireGuard entries of leaf peers
      */
-    public boolean select(PathInput input, List<Member> members, Set<NodeId> departed) throws IOException {
+    public boolean select(PathInput input, List<Member> members, Set<NodeId> departed) {
         PathSelector paths = Objects.requireNonNull(selector);
         if (!departed.isEmpty()) {
             paths.retain(peer -> !departed.contains(peer));
@@ -134,7 +134,7 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
         return manager;
     }
 
-    /** A failure does not end the pass, because removed peers must still lose their access. */
+    /** A failure does not end the pass, because established direct paths keep working. */
     private void sharePorts(PeerConnectionManager manager) {
         String cause = host.sharePorts(manager.sharedPorts());
         String error = cause.isEmpty() ? "" : "the agent cannot receive connectivity checks: " + cause;
@@ -147,6 +147,11 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
     /** Returns why the agent cannot use WireGuard's ports, or an empty string if it can. */
     public String portSharingError() {
         return portSharingError;
+    }
+
+    /** Returns why a peer has no connection, or an empty string if all have one. */
+    public String connectionError() {
+        return selector == null ? "" : selector.error();
     }
 
     private List<RelayAddress> relays(Netmap netmap) {

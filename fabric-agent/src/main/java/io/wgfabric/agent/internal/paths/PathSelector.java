@@ -12,10 +12,10 @@ import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.peering.EndpointCandidates;
 import io.wgfabric.protocol.internal.peering.FixedTunnel;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -34,6 +34,9 @@ final class PathSelector {
     private final SessionHistory sessions;
     private final Map<NodeId, PeerPath> selected = new HashMap<>();
 
+    /** The peers whose connection could not be created. The next selection tries again. */
+    private final Set<NodeId> failed = new HashSet<>();
+
     /** @param active receives the connection on which each selection is based */
     PathSelector(PeerConnectionManager connections, ActiveConnections active, SessionHistory sessions) {
         this.connections = connections;
@@ -42,7 +45,7 @@ final class PathSelector {
     }
 
     /** Selects the path to every node to which this one has a tunnel, and closes all other connections. */
-    void selectAll(PathInput input) throws IOException {
+    void selectAll(PathInput input) {
         List<Member> peers = withTunnel(input, input.netmap().members());
         retain(ids(peers.stream())::contains);
         var unused = select(input, peers);
@@ -54,7 +57,7 @@ final class PathSelector {
      *
      * @return whether the result affects more than the entries of leaf peers on the main interface
      */
-    boolean select(PathInput input, List<Member> members) throws IOException {
+    boolean select(PathInput input, List<Member> members) {
         List<Member> peers = withTunnel(input, members);
 
         Map<NodeId, PeerPath> onDemand = selectOnDemand(
@@ -62,7 +65,9 @@ final class PathSelector {
                 peers.stream().filter(peer -> !peer.endpoints().isFixed()).toList());
         boolean affectsOthers = false;
         for (Member peer : peers) {
-            PeerPath path = Objects.requireNonNullElseGet(onDemand.get(peer.id()), () -> fixedPath(input, peer));
+            PeerPath path = peer.endpoints().isFixed()
+                    ? fixedPath(input, peer)
+                    : onDemand.getOrDefault(peer.id(), PeerPath.NONE);
             PeerPath previous = selected.put(peer.id(), path);
             affectsOthers |= path.spare() != null || (!peer.isLeafPeer() && !path.equals(previous));
         }
@@ -85,8 +90,12 @@ final class PathSelector {
                 tunnel.endpoint(), null, false, Math.max(tunnel.keepaliveSeconds(), renewalKeepalive(input, peer)));
     }
 
-    private Map<NodeId, PeerPath> selectOnDemand(PathInput input, List<Member> peers) throws IOException {
-        Map<NodeId, ConnectionSnapshot> mains = update(input, peers, InterfaceSlot.MAIN);
+    private Map<NodeId, PeerPath> selectOnDemand(PathInput input, List<Member> members) {
+        members.forEach(member -> failed.remove(member.id()));
+        Map<NodeId, ConnectionSnapshot> mains = update(input, members, InterfaceSlot.MAIN);
+        List<Member> peers = members.stream()
+                .filter(member -> mains.containsKey(member.id()))
+                .toList();
         Set<NodeId> migrating =
                 ids(peers.stream().filter(peer -> migrates(input, peer, Objects.requireNonNull(mains.get(peer.id())))));
         List<Member> onSpare = peers.stream()
@@ -104,14 +113,13 @@ final class PathSelector {
                     new PeerPath(
                             endpoint(input, peer, InterfaceSlot.MAIN, main),
                             spare == null ? null : endpoint(input, peer, InterfaceSlot.SPARE, spare),
-                            migrating.contains(peer.id()),
+                            spare != null && migrating.contains(peer.id()),
                             renewalKeepalive(input, peer)));
         }
         return paths;
     }
 
-    private Map<NodeId, ConnectionSnapshot> update(PathInput input, List<Member> peers, InterfaceSlot slot)
-            throws IOException {
+    private Map<NodeId, ConnectionSnapshot> update(PathInput input, List<Member> peers, InterfaceSlot slot) {
         List<Update> updates = new ArrayList<>();
         for (Member peer : peers) {
             var config = new PeerConnection.Config(
@@ -122,7 +130,17 @@ final class PathSelector {
                             .orElse(null));
             updates.add(new Update(peer.id(), config, input.entry(peer, slot), input.isLive(peer, slot)));
         }
-        return connections.update(slot, updates);
+        Map<NodeId, ConnectionSnapshot> snapshots = connections.update(slot, updates);
+        peers.stream()
+                .map(Member::id)
+                .filter(peer -> !snapshots.containsKey(peer))
+                .forEach(failed::add);
+        return snapshots;
+    }
+
+    /** Returns why a peer has no connection, or an empty string if all have one. */
+    String error() {
+        return failed.isEmpty() ? "" : connections.lastError();
     }
 
     /** Renews a session that this node has lost: WireGuard starts a handshake when a keepalive is switched on. */
@@ -177,6 +195,7 @@ final class PathSelector {
     void retain(Predicate<NodeId> keep) {
         selected.keySet().removeIf(keep.negate());
 
+        failed.removeIf(keep.negate());
         active.retain(keep);
         for (InterfaceSlot slot : InterfaceSlot.values()) {
             connections.retain(slot, keep);

@@ -19,6 +19,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Semaphore;
+import java.util.function.Supplier;
 
 /**
  * Two {@link PeerConnection}s on a simulated clock and network, each with a model of WireGuard. The model has the
@@ -78,10 +79,14 @@ final class SimulatedTunnel {
     }
 
     final class End implements PeerConnection.Environment {
-        final PeerConnection connection;
+        PeerConnection connection;
+        private final Supplier<PeerConnection> agent;
 
         /** The time at which each of the peer's packets arrived. */
         final Map<Integer, Long> received = new TreeMap<>();
+
+        /** The checks and responses that this end has sent. */
+        final List<StunMessage> sentChecks = new ArrayList<>();
 
         boolean overloaded;
         boolean agentRuns = true;
@@ -109,8 +114,13 @@ final class SimulatedTunnel {
         End(int number, int peer, PrivateKey key, PublicKey peerKey) {
             peerEndpoint = endpoint(peer);
             var config = new PeerConnection.Config(key, peerKey, List.of(peerEndpoint), peerEndpoint);
-            connection = new PeerConnection(NodeId.of(number), NodeId.of(peer), config, this, new Semaphore(1_000));
+            agent = () -> new PeerConnection(NodeId.of(number), NodeId.of(peer), config, this, new Semaphore(1_000));
+            connection = agent.get();
             after(0, this::resync);
+        }
+
+        void restartAgent() {
+            connection = agent.get();
         }
 
         private End peer() {
@@ -223,6 +233,7 @@ final class SimulatedTunnel {
         @Override
         public void sendToPeer(NetworkPath path, ByteBuf packet) {
             packetsSent++;
+            StunMessage.parse(packet.copy()).ifPresent(sentChecks::add);
             ByteBuf copy = packet.copy();
             if (path instanceof NetworkPath.Direct) {
                 lastDirectSend = now;
@@ -248,7 +259,9 @@ final class SimulatedTunnel {
                 StunMessage.parse(packet)
                         .ifPresentOrElse(
                                 message -> connection.onStunMessage(
-                                        message, path, response -> sendToPeer(path, Unpooled.wrappedBuffer(response))),
+                                        message,
+                                        path,
+                                        (response, isFresh) -> sendToPeer(path, Unpooled.wrappedBuffer(response))),
                                 () -> connection.onRelayedPacket(packet));
             }
         }

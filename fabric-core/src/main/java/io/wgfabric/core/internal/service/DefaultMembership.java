@@ -24,6 +24,7 @@ import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
+import io.wgfabric.core.internal.state.EntityTags;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
@@ -121,8 +122,14 @@ final class DefaultMembership implements Membership {
     }
 
     @Override
-    public CompletionStage<NodeSummary> setTags(Actor actor, RequestId request, NodeId node, Set<String> tags) {
-        return update(actor, request, node, new Command.TagNode(node, new TreeSet<>(tags)));
+    public CompletionStage<NodeSummary> setTags(
+            Actor actor, RequestId request, NodeId node, Set<String> tags, @Nullable String ifMatch) {
+        return update(actor, request, node, new Command.TagNode(node, new TreeSet<>(tags), ifMatch));
+    }
+
+    @Override
+    public CompletionStage<Optional<String>> etag(NodeId node) {
+        return requests.read(view -> view.node(node).map(EntityTags::of));
     }
 
     @Override
@@ -132,8 +139,13 @@ final class DefaultMembership implements Membership {
 
     @Override
     public CompletionStage<NodeSummary> approveRoutes(
-            Actor actor, RequestId request, NodeId node, List<Prefix> routes, boolean sameSite) {
-        return update(actor, request, node, new Command.ApproveRoutes(node, routes, sameSite));
+            Actor actor,
+            RequestId request,
+            NodeId node,
+            List<Prefix> routes,
+            boolean sameSite,
+            @Nullable String ifMatch) {
+        return update(actor, request, node, new Command.ApproveRoutes(node, routes, sameSite, ifMatch));
     }
 
     @Override

@@ -49,7 +49,8 @@ final class SubnetRoutingHandler {
                 "mesh",
                 MessageCode.MESH_SETTINGS_SET,
                 command.settings().topology().text(),
-                schedule);
+                schedule,
+                command.settings().relayMbpsOrDefault());
     }
 
     static CommandHandlerResult setHub(StateTransaction tx, SetHub command) {

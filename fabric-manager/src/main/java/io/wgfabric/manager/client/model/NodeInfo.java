@@ -39,6 +39,7 @@ import org.jspecify.annotations.Nullable;
  * @param keys the node's WireGuard public keys
  * @param keysSince when the node's current keys were published
  * @param device the state of a device's connection; absent for a node with an agent
+ * @param etag the version of the tags and approved routes, for {@code If-Match}
  * @param stale true if the node was requested individually and no quorum confirmed the read; otherwise absent
  */
 public record NodeInfo(
@@ -57,6 +58,7 @@ public record NodeInfo(
         @JsonUnwrapped RoutingInfo routing,
         Instant keysSince,
         @Nullable DeviceState device,
+        String etag,
         @Nullable Boolean stale) {
     public NodeInfo {
         // Jackson creates an unwrapped component even if none of its fields are present.
@@ -117,6 +119,7 @@ public record NodeInfo(
      * @param maxFeatureLevel the highest feature level that the agent supports
      * @param backend the WireGuard implementation, or {@code none} without a tunnel
      * @param filterError why the node has no packet filter; absent if it has one
+     * @param reconcileError why the agent could not completely apply or store its netmap; absent if it could
      * @param peers the number of peers with a handshake in the last three minutes
      * @param remoteAddress the heartbeat's source address, as seen by a manager
      * @param traffic the totals over all tunnels; absent if the node has no tunnels
@@ -129,6 +132,7 @@ public record NodeInfo(
             int maxFeatureLevel,
             String backend,
             @Nullable String filterError,
+            @Nullable String reconcileError,
             int peers,
             @Nullable String remoteAddress,
             @Nullable TrafficStats traffic) {}

@@ -3,6 +3,7 @@ package io.wgfabric.manager.internal.client;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.TokenInfo;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.DnsRecord;
@@ -51,6 +52,7 @@ import io.wgfabric.manager.internal.rest.messages.ApiRequests.SetPresharedKeysRe
 import io.wgfabric.manager.internal.rest.messages.ApiRequests.SetTagsRequest;
 import io.wgfabric.manager.internal.rest.messages.ApiResponses.IdentityProviderResponse;
 import io.wgfabric.manager.internal.rest.messages.ApiResponses.MeshResponse;
+import io.wgfabric.manager.internal.rest.messages.ApiResponses.RolloutResponse;
 import io.wgfabric.manager.internal.rest.messages.ApiResponses.SealingKeyRotationResponse;
 import io.wgfabric.manager.internal.rest.messages.ApiResponses.SetTimeResponse;
 import io.wgfabric.manager.internal.rest.messages.ApiResponses.SignInLink;
@@ -198,8 +200,9 @@ public final class RestFabricClient implements FabricClient {
     }
 
     @Override
-    public ManagerResponse<NodeInfo> setTags(String node, Set<String> tags) {
-        return call("PUT", nodePath(node) + "/tags", new SetTagsRequest(new TreeSet<>(tags)), NodeInfo.class);
+    public ManagerResponse<NodeInfo> setTags(String node, Set<String> tags, @Nullable String ifMatch) {
+        return conditional(ifMatch)
+                .call("PUT", nodePath(node) + "/tags", new SetTagsRequest(new TreeSet<>(tags)), NodeInfo.class);
     }
 
     @Override
@@ -208,9 +211,10 @@ public final class RestFabricClient implements FabricClient {
     }
 
     @Override
-    public ManagerResponse<NodeInfo> approveRoutes(String node, List<Prefix> routes, boolean sameSite) {
+    public ManagerResponse<NodeInfo> approveRoutes(
+            String node, List<Prefix> routes, boolean sameSite, @Nullable String ifMatch) {
         String path = nodePath(node) + "/routes?same-site=" + sameSite;
-        return call("PUT", path, new SetRoutesRequest(routes), NodeInfo.class);
+        return conditional(ifMatch).call("PUT", path, new SetRoutesRequest(routes), NodeInfo.class);
     }
 
     @Override
@@ -282,14 +286,19 @@ public final class RestFabricClient implements FabricClient {
         return call("DELETE", "/v1/tokens/" + encode(id) + "?cascade=" + cascade, null, TokenInfo.class);
     }
 
+    /** Returns the online nodes that have not applied a revision yet. Null stands for the latest revision. */
+    public ManagerResponse<RolloutResponse> getRollout(@Nullable Revision revision) {
+        return get("/v1/rollout" + (revision == null ? "" : "?revision=" + revision), RolloutResponse.class);
+    }
+
     /** Returns the topology, hubs, key rotation interval and PSK setting. */
     public ManagerResponse<MeshResponse> getMesh() {
         return get("/v1/mesh", MeshResponse.class);
     }
 
-    /** Sets the topology and the key rotation interval. A null interval disables scheduled rotation. Admins only. */
-    public ManagerResponse<MeshResponse> setMesh(MeshSettingsRequest settings) {
-        return call("PUT", "/v1/mesh", settings, MeshResponse.class);
+    /** Replaces the mesh settings, if they have the given entity tag or that is null. Admins only. */
+    public ManagerResponse<MeshResponse> setMesh(MeshSettingsRequest settings, @Nullable String ifMatch) {
+        return conditional(ifMatch).call("PUT", "/v1/mesh", settings, MeshResponse.class);
     }
 
     /** Enables or disables WireGuard pre-shared keys. This rotates the keys of every node. Admins only. */
@@ -308,13 +317,15 @@ public final class RestFabricClient implements FabricClient {
     }
 
     @Override
-    public ManagerResponse<PolicyImpact> setPolicy(AccessPolicy policy, boolean mergeTenants) {
-        return call("PUT", policyPath(mergeTenants), policy, PolicyImpact.class);
+    public ManagerResponse<PolicyImpact> setPolicy(
+            AccessPolicy policy, boolean mergeTenants, @Nullable String ifMatch) {
+        return conditional(ifMatch).call("PUT", policyPath(mergeTenants), policy, PolicyImpact.class);
     }
 
     /** Sets the access policy from JSON. Fields unknown to this client are preserved. Admins only. */
-    public ManagerResponse<PolicyImpact> setPolicyJson(JsonNode policy, boolean mergeTenants) {
-        return call("PUT", policyPath(mergeTenants), policy, PolicyImpact.class);
+    public ManagerResponse<PolicyImpact> setPolicyJson(
+            JsonNode policy, boolean mergeTenants, @Nullable String ifMatch) {
+        return conditional(ifMatch).call("PUT", policyPath(mergeTenants), policy, PolicyImpact.class);
     }
 
     @Override
@@ -323,8 +334,8 @@ public final class RestFabricClient implements FabricClient {
     }
 
     @Override
-    public ManagerResponse<PolicyImpact> removePolicy(boolean mergeTenants) {
-        return call("DELETE", policyPath(mergeTenants), null, PolicyImpact.class);
+    public ManagerResponse<PolicyImpact> removePolicy(boolean mergeTenants, @Nullable String ifMatch) {
+        return conditional(ifMatch).call("DELETE", policyPath(mergeTenants), null, PolicyImpact.class);
     }
 
     private static String policyPath(boolean mergeTenants) {
@@ -511,6 +522,12 @@ public final class RestFabricClient implements FabricClient {
         } catch (ControlPlaneException e) {
             throw failure(String.valueOf(e.getMessage()), e);
         }
+    }
+
+    private RestFabricClient conditional(@Nullable String ifMatch) {
+        return ifMatch == null
+                ? this
+                : new RestFabricClient(() -> transport.get().withIfMatch(ifMatch), managersListener, staleListener);
     }
 
     private <T> JsonResponse<T> get(String path, Class<T> type) {

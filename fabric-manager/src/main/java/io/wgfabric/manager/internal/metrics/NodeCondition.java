@@ -6,6 +6,7 @@ import java.util.Locale;
 enum NodeCondition {
     TUNNEL_DOWN,
     UNFILTERED,
+    RECONCILE_FAILING,
     SUBNET_UNREACHABLE,
     NETMAP_DRIFT,
     NETMAP_REJECTED,

@@ -12,6 +12,7 @@ import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.core.internal.access.PolicyEvaluator;
+import io.wgfabric.core.internal.state.EntityTags;
 import io.wgfabric.manager.client.model.PolicyImpact;
 import io.wgfabric.manager.client.model.PolicyResponse;
 import io.wgfabric.manager.client.model.PolicyVersionInfo;
@@ -62,8 +63,10 @@ final class AccessPolicyResource {
         support.respondToRead(exchange, read -> {
             FabricStateView view = read.view();
             List<PolicyVersion> versions = versions(view);
+            String etag = EntityTags.ofPolicy(versions);
+            exchange.setEntityTag(etag);
             if (versions.isEmpty()) {
-                return new PolicyResponse(null, null, null, null, List.of(), read.staleFlag());
+                return new PolicyResponse(null, null, null, null, List.of(), etag, read.staleFlag());
             }
             PolicyVersion latest = versions.get(versions.size() - 1);
             List<UnfilteredNode> unfiltered = latest.policy() == null ? List.of() : unfilteredNodes(view);
@@ -73,6 +76,7 @@ final class AccessPolicyResource {
                     author(view, latest),
                     latest.policy(),
                     unfiltered,
+                    etag,
                     read.staleFlag());
         });
     }
@@ -161,13 +165,17 @@ final class AccessPolicyResource {
         AccessPolicy policy = exchange.parseJsonOrYamlBody(AccessPolicy.class, "rules");
         boolean merge = exchange.booleanParam("merge-tenants");
         respondWithImpact(
-                exchange, policy, context.api().policy().set(exchange.actor(), exchange.requestId(), policy, merge));
+                exchange,
+                policy,
+                context.api().policy().set(exchange.actor(), exchange.requestId(), policy, merge, exchange.ifMatch()));
     }
 
     void remove(RestExchange exchange) {
         boolean merge = exchange.booleanParam("merge-tenants");
         respondWithImpact(
-                exchange, ALLOW_ALL, context.api().policy().remove(exchange.actor(), exchange.requestId(), merge));
+                exchange,
+                ALLOW_ALL,
+                context.api().policy().remove(exchange.actor(), exchange.requestId(), merge, exchange.ifMatch()));
     }
 
     /**

@@ -10,6 +10,7 @@ import io.wgfabric.api.internal.state.PresharedKeyState;
 import io.wgfabric.api.internal.state.Topology;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
+import io.wgfabric.core.internal.state.EntityTags;
 import io.wgfabric.manager.internal.rest.messages.ApiRequests.MeshSettingsRequest;
 import io.wgfabric.manager.internal.rest.messages.ApiRequests.SetPresharedKeysRequest;
 import io.wgfabric.manager.internal.rest.messages.ApiResponses.MeshResponse;
@@ -30,12 +31,17 @@ final class MeshSettingsResource {
     }
 
     void show(RestExchange exchange) {
-        support.respondToRead(exchange, read -> toResponse(read.view()));
+        support.respondToRead(exchange, read -> {
+            MeshResponse mesh = toResponse(read.view());
+            exchange.setEntityTag(mesh.etag());
+            return mesh;
+        });
     }
 
     void update(RestExchange exchange) {
         MeshSettings settings = parseSettings(exchange.parseBody(MeshSettingsRequest.class));
-        support.respondToCommand(exchange, new Command.SetMeshSettings(settings), 200, this::toResponse);
+        support.respondToCommand(
+                exchange, new Command.SetMeshSettings(settings, exchange.ifMatch()), 200, this::toResponse);
     }
 
     void setPresharedKeys(RestExchange exchange) {
@@ -48,7 +54,7 @@ final class MeshSettingsResource {
     private static MeshSettings parseSettings(MeshSettingsRequest body) {
         Long seconds = body.rotateEverySeconds();
         Duration rotateEvery = seconds == null ? null : Duration.ofSeconds(seconds);
-        return validated(() -> new MeshSettings(Topology.parse(body.topology()), rotateEvery));
+        return validated(() -> new MeshSettings(Topology.parse(body.topology()), rotateEvery, body.relayMbps()));
     }
 
     private MeshResponse toResponse(FabricStateView view) {
@@ -59,6 +65,7 @@ final class MeshSettingsResource {
         return new MeshResponse(
                 settings.topology().text(),
                 rotationInterval == null ? null : rotationInterval.toSeconds(),
+                settings.relayMbpsOrDefault(),
                 view.nodes().stream()
                         .filter(node -> node.isActive() && node.isHub() && presence.hasTunnel(node.id()))
                         .map(Node::name)
@@ -67,6 +74,7 @@ final class MeshSettingsResource {
                 view.nodes().stream()
                         .filter(node -> node.isActive() && node.hasAgent() && presence.hasTunnel(node.id()))
                         .filter(node -> !node.keys().equals(node.keys().withGeneration(preshared.activeGeneration())))
-                        .count());
+                        .count(),
+                EntityTags.of(settings));
     }
 }

@@ -8,6 +8,7 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.presence.NodePresenceTracker.LastHeartbeat;
+import io.wgfabric.core.internal.state.EntityTags;
 import io.wgfabric.manager.client.model.NodeInfo;
 import io.wgfabric.manager.client.model.NodeInfo.DeviceState;
 import io.wgfabric.manager.client.model.NodeInfo.HeartbeatInfo;
@@ -173,6 +174,7 @@ final class NodeInfoMapper {
                         standby.isEmpty() ? null : standby),
                 node.keysValidSince(),
                 device,
+                EntityTags.of(node),
                 stale);
     }
 
@@ -185,6 +187,7 @@ final class NodeInfoMapper {
                 heartbeat.maxFeatureLevel(),
                 heartbeat.backend(),
                 heartbeat.filterError(),
+                heartbeat.reconcileError(),
                 heartbeat.peers(),
                 from,
                 heartbeat.traffic());

@@ -4,7 +4,6 @@ import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.ADMIN;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.ANYONE;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.ITSELF;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.LEAVING;
-import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.LOOPBACK;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.MANAGER;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.NODE;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.OPERATOR;
@@ -112,6 +111,7 @@ final class RestRouteTable {
     private final MeshSettingsResource mesh;
     private final NodeConnectivityResource pairs;
     private final AccessPolicyResource policies;
+    private final RolloutResource rollout;
     private final DnsResource dns;
     private final AgentlessDeviceResource devices;
     private final CertificateResource certificates;
@@ -142,6 +142,7 @@ final class RestRouteTable {
         mesh = new MeshSettingsResource(context, support);
         pairs = new NodeConnectivityResource(context, support, broadcaster);
         policies = new AccessPolicyResource(context, support);
+        rollout = new RolloutResource(context, support);
         dns = new DnsResource(support);
         devices = new AgentlessDeviceResource(context, support);
         certificates = new CertificateResource(context);
@@ -311,6 +312,7 @@ final class RestRouteTable {
                         .describedAs("Replaces all tags of a node.")
                         .parameter(NODE_ID)
                         .accepts(ApiRequests.SetTagsRequest.class)
+                        .conditional()
                         .returns(NodeInfo.class),
                 route(PUT, "/v1/nodes/{id}/hub", nodes::setHub, OPERATOR, MANAGER)
                         .named(ApiTag.NODES, "setNodeHub")
@@ -340,6 +342,7 @@ final class RestRouteTable {
                                 boolean.class,
                                 "Make the node a standby router for subnets that another node already routes.")
                         .accepts(SetRoutesRequest.class)
+                        .conditional()
                         .returns(NodeInfo.class),
                 route(GET, "/v1/nodes/{id}/gateway-keys", devices::gatewayKeys, ITSELF)
                         .named(ApiTag.AGENT, "getGatewayKeys")
@@ -392,7 +395,8 @@ final class RestRouteTable {
                         .returns(AgentlessDeviceMessages.GatewayList.class),
                 route(GET, "/v1/mesh", mesh::show, VIEWER, MANAGER)
                         .named(ApiTag.MESH, "getMeshSettings")
-                        .describedAs("Returns the topology, hubs, automatic key rotation interval and PSK setting.")
+                        .describedAs(
+                                "Returns the topology, hubs, automatic key rotation interval, relay rate and PSK setting.")
                         .returns(ApiResponses.MeshResponse.class),
                 route(GET, "/v1/mesh/tunnels", pairs::listForMesh, VIEWER, MANAGER)
                         .named(ApiTag.MESH, "listTunnelReports")
@@ -401,8 +405,9 @@ final class RestRouteTable {
                         .returnsPage(ApiResponses.NodeTunnelReports.class, NodeConnectivityResource.MAX_NODES),
                 route(PUT, "/v1/mesh", mesh::update, ADMIN)
                         .named(ApiTag.MESH, "setMeshSettings")
-                        .describedAs("Updates the topology and the automatic key rotation interval.")
+                        .describedAs("Replaces the topology, the automatic key rotation interval and the relay rate.")
                         .accepts(ApiRequests.MeshSettingsRequest.class)
+                        .conditional()
                         .returns(ApiResponses.MeshResponse.class),
                 route(PUT, "/v1/mesh/preshared-keys", mesh::setPresharedKeys, ADMIN)
                         .named(ApiTag.MESH, "setPresharedKeys")
@@ -419,11 +424,13 @@ final class RestRouteTable {
                         .describedAs("Sets the access policy if its embedded tests pass." + ALSO_YAML)
                         .query("merge-tenants", boolean.class, "Confirm a change that ends the isolation of tenants.")
                         .accepts(AccessPolicy.class)
+                        .conditional()
                         .returns(PolicyImpact.class),
                 route(DELETE, "/v1/policy", policies::remove, ADMIN)
                         .named(ApiTag.POLICY, "removePolicy")
                         .describedAs("Removes the access policy, allowing all traffic between nodes.")
                         .query("merge-tenants", boolean.class, "Confirm a change that ends the isolation of tenants.")
+                        .conditional()
                         .returns(PolicyImpact.class),
                 route(POST, "/v1/policy/test", policies::test, VIEWER, MANAGER)
                         .named(ApiTag.POLICY, "testPolicy")
@@ -635,6 +642,11 @@ final class RestRouteTable {
                                 "Compute a hash of the replicated state at the current"
                                         + " revision, for comparing managers. Admins only.")
                         .returns(StatusResponse.class),
+                route(GET, "/v1/rollout", rollout::show, VIEWER, MANAGER)
+                        .named(ApiTag.CLUSTER, "getRollout")
+                        .describedAs("Lists the online nodes that have not applied a change yet.")
+                        .query("revision", long.class, "State revision of the change. Default: the latest.")
+                        .returns(ApiResponses.RolloutResponse.class),
                 // Managers already hold the full state and the sealing key.
                 route(GET, "/v1/backup", backups::backup, ADMIN, MANAGER)
                         .named(ApiTag.CLUSTER, "downloadBackup")
@@ -684,7 +696,7 @@ final class RestRouteTable {
                         .named(ApiTag.CLUSTER, "getApiSpecification")
                         .describedAs("Returns this OpenAPI document.")
                         .returns(JsonNode.class),
-                route(GET, "/metrics", this::serveMetrics, VIEWER, MANAGER, LOOPBACK)
+                route(GET, "/metrics", this::serveMetrics, VIEWER, MANAGER)
                         .named(ApiTag.MONITORING, "getMetrics")
                         .describedAs("Returns this manager's Prometheus metrics.")
                         .produces("text/plain"));

@@ -2,6 +2,7 @@ package io.wgfabric.manager.internal.rest.messages;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.api.internal.schema.TextOf;
 import io.wgfabric.api.internal.state.OperatorId;
@@ -21,16 +22,20 @@ public final class ApiResponses {
      *
      * @param topology which nodes have direct tunnels to each other
      * @param rotateEverySeconds the age at which keys are rotated automatically; absent if disabled
+     * @param relayMbps the megabits per second that each relay forwards; 0 if relays forward no traffic
      * @param hubs the names of the hubs
      * @param presharedKeys whether tunnels use PSKs
      * @param pendingRotations the number of active nodes whose keys predate the last change of the PSK setting
+     * @param etag the version of the topology, rotation interval and relay rate, for {@code If-Match}
      */
     public record MeshResponse(
             @TextOf(Topology.class) String topology,
             @Nullable Long rotateEverySeconds,
+            int relayMbps,
             List<NodeName> hubs,
             boolean presharedKeys,
-            long pendingRotations) {}
+            long pendingRotations,
+            String etag) {}
 
     /**
      * One node's status reports on its tunnels that are not idle, in compact form.
@@ -131,4 +136,23 @@ public final class ApiResponses {
      * @param releasedEarly the nodes whose quarantine had expired because of the incorrect time
      */
     public record SetTimeResponse(Instant before, Instant now, List<NodeName> releasedEarly) {}
+
+    /**
+     * The progress of a change on its way to the nodes.
+     *
+     * @param revision the state revision that was checked
+     * @param pendingCount the number of nodes whose agent is running, but has not confirmed that revision
+     * @param pending the first 100 of those nodes
+     */
+    public record RolloutResponse(Revision revision, int pendingCount, List<PendingNode> pending) {
+        public static final int MAX_NODES = 100;
+    }
+
+    /**
+     * A node that has not confirmed a change.
+     *
+     * @param name the node's name
+     * @param error the failure that its agent reports; absent if it reports none
+     */
+    public record PendingNode(NodeName name, @Nullable String error) {}
 }

@@ -9,7 +9,6 @@ import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity.ApiUser;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity.ExpiredNode;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity.Member;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity.RemovedMember;
-import java.net.InetAddress;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -37,9 +36,7 @@ public enum AccessRequirement {
     /** An API credential or signed-in user with write access. */
     OPERATOR,
     /** Requires the admin role, which can also manage API credentials, keys and the access policy. */
-    ADMIN,
-    /** Any caller that connects from a loopback address. */
-    LOOPBACK;
+    ADMIN;
 
     private boolean allows(ApiCallerIdentity caller, @Nullable String pathNode) {
         return switch (this) {
@@ -65,21 +62,11 @@ public enum AccessRequirement {
             case VIEWER -> caller instanceof ApiUser;
             case OPERATOR -> caller instanceof ApiUser user && user.role() != OperatorRole.VIEWER;
             case ADMIN -> caller instanceof ApiUser user && user.role() == OperatorRole.ADMIN;
-            case LOOPBACK -> isLoopback(caller.remoteAddress());
         };
     }
 
     private static boolean matchesPath(Node node, @Nullable String pathNode) {
         return node.id().text().equals(pathNode) || node.name().text().equals(pathNode);
-    }
-
-    private static boolean isLoopback(String address) {
-        try {
-            // The text is an IP literal taken from the connection, so no DNS lookup occurs.
-            return InetAddress.getByName(address).isLoopbackAddress();
-        } catch (java.net.UnknownHostException e) {
-            return false;
-        }
     }
 
     /**
