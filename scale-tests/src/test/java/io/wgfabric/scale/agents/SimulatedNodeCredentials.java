@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * @param verifiedNetmap null unless the node verifies signatures; thousands of copies would exhaust the heap
  */
 public record SimulatedNodeCredentials(
-        JoinResponse.NewNode node,
+        JoinResponse.RegisteredNode node,
         SSLContext tls,
         NetmapVerifier verifier,
         NetmapVersion netmapVersion,

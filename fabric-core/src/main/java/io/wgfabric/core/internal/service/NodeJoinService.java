@@ -173,7 +173,7 @@ public final class NodeJoinService {
     private static void logResult(
             Actor actor, RequestId requestId, @Nullable JoinResponse response, @Nullable Throwable failure) {
         if (response != null) {
-            JoinResponse.NewNode node = response.node();
+            JoinResponse.RegisteredNode node = response.node();
             String message = "Node {0} ({1}) joined from {2}, request {3}";
             LOGGER.log(Level.INFO, message, node.name(), node.id(), actor.remoteAddress(), requestId);
         } else {
@@ -287,7 +287,7 @@ public final class NodeJoinService {
                 : List.of();
         return new JoinResponse(
                 keyring.cluster(),
-                JoinResponse.NewNode.of(node),
+                JoinResponse.RegisteredNode.of(node),
                 certificate,
                 keyring.trustBundle().entries(),
                 netmap == null ? null : netmap.base(),

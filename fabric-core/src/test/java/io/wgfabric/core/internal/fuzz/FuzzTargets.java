@@ -267,7 +267,7 @@ final class FuzzTargets {
                 FeatureLevels.LATEST);
         JoinResponse response = new JoinResponse(
                 FuzzCorpus.CLUSTER,
-                JoinResponse.NewNode.of(state.find(NodeId.of(3)).orElseThrow()),
+                JoinResponse.RegisteredNode.of(state.find(NodeId.of(3)).orElseThrow()),
                 corpus.certificate(),
                 List.of(new CaCertificate(2, corpus.caCertificate(), corpus.caCertificate())),
                 "netmap",

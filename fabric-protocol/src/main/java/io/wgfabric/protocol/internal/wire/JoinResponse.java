@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record JoinResponse(
         ClusterId cluster,
-        NewNode node,
+        RegisteredNode node,
         Bytes certificate,
         List<CaCertificate> trustBundle,
         @Nullable String netmap,
@@ -45,10 +45,11 @@ public record JoinResponse(
      * @param addresses the overlay addresses, at most one per address family
      * @param ephemeral whether the node is removed automatically after it goes offline
      */
-    public record NewNode(
+    public record RegisteredNode(
             NodeId id, NodeName name, NodeRole role, NodeState state, List<Address> addresses, boolean ephemeral) {
-        public static NewNode of(Node node) {
-            return new NewNode(node.id(), node.name(), node.role(), node.state(), node.addresses(), node.ephemeral());
+        public static RegisteredNode of(Node node) {
+            return new RegisteredNode(
+                    node.id(), node.name(), node.role(), node.state(), node.addresses(), node.ephemeral());
         }
 
         public boolean isPending() {
