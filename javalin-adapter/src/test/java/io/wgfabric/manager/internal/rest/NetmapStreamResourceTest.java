@@ -531,7 +531,9 @@ class NetmapStreamResourceTest {
         socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), manager.port()));
         socket.getOutputStream().write("GET /v1/watch HTTP/1.1\r\nHost: m\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
         socket.getOutputStream().flush();
-        assertTrue(socket.getInputStream().read() > 0);
+        // This shows that the stream is open. Its gauge cannot, because the stream may be dropped between two scrapes.
+        String start = new String(socket.getInputStream().readNBytes(1_024), StandardCharsets.US_ASCII);
+        assertTrue(start.startsWith("HTTP/1.1 200"), start);
         return socket;
     }
 
@@ -581,7 +583,6 @@ class NetmapStreamResourceTest {
         restart(Duration.ofSeconds(1), 9_000);
         TestManager.JoinedNode slow = manager.join("lazy");
         try (SSLSocket socket = openStalledStream(slow)) {
-            await().until(() -> streamCount() == 1);
             updateUntilDropped(slow);
             assertTrue(socket.isConnected());
         }
