@@ -90,5 +90,6 @@ class PolicyEditorBrowserTest extends BrowserTestBase {
         assertThat(page.getByText("is now at version 4")).isVisible();
         button(page, "Discard changes").click();
         assertThat(editor()).hasValue(Pattern.compile("tcp/8443"));
+        browser.discardErrorsWithStatus(412);
     }
 }
