@@ -100,6 +100,7 @@
     <jackson.version>3.2.4</jackson.version>
     <jackson2.version>2.22.4</jackson2.version>
     <javalin.version>7.2.3</javalin.version>
+    <jazzer.version>0.30.0</jazzer.version>
     <!-- Must be a patch release of the Jetty version that Javalin uses. -->
     <jetty.version>12.1.15</jetty.version>
     <jetcd.version>0.8.7</jetcd.version>
@@ -406,6 +407,11 @@
         <groupId>com.tngtech.archunit</groupId>
         <artifactId>archunit</artifactId>
         <version>${archunit.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.code-intelligence</groupId>
+        <artifactId>jazzer-junit</artifactId>
+        <version>${jazzer.version}</version>
       </dependency>
     </dependencies>
   </dependencyManagement>

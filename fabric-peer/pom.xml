@@ -13,6 +13,10 @@
   <name>WireGuard Fabric Peer</name>
   <description>Makes a Java application a peer, without root or a TUN device: sockets, name resolution and caller identity on a userspace network stack.</description>
 
+  <properties>
+    <fabric.test.fixtures>${project.basedir}/../fabric-agent/src/testFixtures</fabric.test.fixtures>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.wgfabric</groupId>
@@ -34,6 +38,11 @@
     <dependency>
       <groupId>org.awaitility</groupId>
       <artifactId>awaitility</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.code-intelligence</groupId>
+      <artifactId>jazzer-junit</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

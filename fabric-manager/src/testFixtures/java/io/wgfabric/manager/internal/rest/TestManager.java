@@ -84,17 +84,18 @@ final class TestManager implements AutoCloseable {
     final RestService service;
     final SSLContext managerTls;
     final OperatorCredential operator = OperatorCredential.generate();
-    private final ServerSettings settings = TestCluster.settings("m1");
+    private final ServerSettings settings;
     private final AutoCloseable server;
     private @Nullable FakeIdentityProvider provider;
 
     record JoinedNode(NodeId id, String name, KeyPair keyPair, SSLContext tls, JoinResponse joinResponse) {}
 
     private TestManager(OperatorRole role, Duration stallTimeout, int burst) {
-        this(role, stallTimeout, burst, TestHttpServerFactory.DEFAULT);
+        this(role, stallTimeout, burst, TestHttpServerFactory.DEFAULT, TestCluster.settings("m1"));
     }
 
-    private TestManager(OperatorRole role, Duration stallTimeout, int burst, ManagerHttpServer frontend) {
+    private TestManager(OperatorRole role, Duration stallTimeout, int burst, ManagerHttpServer frontend, ServerSettings settings) {
+this.settings = settings;
         ClusterId cluster = ClusterId.of(RANDOM.nextLong());
         NodeId self = NodeId.of(RANDOM.nextLong());
         byte[] sealingKey = SecretCipher.generateKey();
@@ -176,7 +177,11 @@ final class TestManager implements AutoCloseable {
     }
 
     static TestManager start(ManagerHttpServer frontend) {
-        return new TestManager(OperatorRole.ADMIN, NetmapUpdateSender.STALL_TIMEOUT, UNLIMITED, frontend);
+return start(frontend, TestCluster.settings("m1"));
+}
+
+static TestManager start(ManagerHttpServer frontend, ServerSettings settings) {
+        return new TestManager(OperatorRole.ADMIN, NetmapUpdateSender.STALL_TIMEOUT, UNLIMITED, frontend, settings);
     }
 
     ClusterTrustManager trust() {
@@ -331,6 +336,13 @@ final class TestManager implements AutoCloseable {
 
     JoinedNode join(@Nullable String name, NodeRole role) throws IOException, InterruptedException {
         return join(name, role, issueToken(role, 1).text());
+    }
+
+    /** Adds a peer with a chosen ID, without a request. */
+    void addPeer(NodeId id) {
+        var token = issueToken(NodeRole.PEER, 1).token().id();
+        var name = new NodeName("peer-" + id);
+        submit(new InternalCommand.JoinNode(token, id, NodeRole.PEER, name, newKeys(), endpoints(), null));
     }
 
     JoinedNode joinPending(String name) throws IOException, InterruptedException {
