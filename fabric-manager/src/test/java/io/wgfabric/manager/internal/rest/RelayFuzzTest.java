@@ -65,10 +65,10 @@ final class RelayFuzzTest extends FuzzTestBase implements RelayClient.Listener {
         manager.addPeer(UDP_NODE);
         manager.addPeer(HTTP_NODE);
         stranger.configureBlocking(false);
-        TestManager.JoinedNode node = manager.join("client");
-        clientKey = manager.context.relayKeys().keyOf(node.id());
-        var api = new ControlPlaneClient(node.tls(), List.of("127.0.0.1:" + manager.port()), null);
-        client = loop.call(() -> new RelayClient(node.id(), loop, UdpSocket.bind(loop, ANY_PORT, (socket, datagram, sender) -> {}), api, this));
+        NodeId self = manager.context.self();
+        clientKey = manager.context.relayKeys().keyOf(self);
+        var api = new ControlPlaneClient(manager.managerTls, List.of("127.0.0.1:" + manager.port()), null);
+        client = loop.call(() -> new RelayClient(self, loop, UdpSocket.bind(loop, ANY_PORT, (socket, datagram, sender) -> {}), api, this));
         socketLogger.setFilter(entry -> entry.getThrown() == null || loggedErrors.add(entry.getThrown()));
     }
 
@@ -160,7 +160,7 @@ final class RelayFuzzTest extends FuzzTestBase implements RelayClient.Listener {
     private void respondToClient(String response) throws IOException {
         try (var socket = new DatagramSocket(ANY_PORT)) {
             var source = (InetSocketAddress) socket.getLocalSocketAddress();
-            var malicious = new RelayAddress(manager.context.self(), "127.0.0.1:" + manager.port(), List.of(Endpoint.of(source)));
+            var malicious = new RelayAddress(NodeId.of(3), "127.0.0.1:" + manager.port(), List.of(Endpoint.of(source)));
             loop.execute(() -> client.setRelays(List.of(malicious)));
             Bytes transaction = StunMessage.parse(receive(socket)).orElseThrow().transaction();
             Optional<StunMessage> signed = StunMessage.parse(StunInput.sign(response, transaction, clientKey));
