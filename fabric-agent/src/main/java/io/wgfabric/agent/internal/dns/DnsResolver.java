@@ -44,6 +44,9 @@ final class DnsResolver {
     /** The maximum UDP response size for a client without EDNS (RFC 6891). */
     private static final int MAX_NON_EDNS_BYTES = 512;
 
+    /** Higher response codes need EDNS, and concern only one hop (RFC 6891 section 6.1.3). */
+    private static final int MAX_HEADER_RCODE = 15;
+
     private static final int MAX_IN_FLIGHT = 256;
     private static final int MAX_CACHE_ENTRIES = 2_048;
     private static final Duration HUB_TIMEOUT = Duration.ofMillis(600);
@@ -276,7 +279,7 @@ final class DnsResolver {
             response = response.thenCompose(
                     previous -> previous.getRcode() != Rcode.SERVFAIL && previous.getRcode() != Rcode.REFUSED
                             ? completedFuture(previous)
-                            : transport.send(query, server, timeout).exceptionally(e -> {
+                            : transport.send(query, server, timeout).thenApply(DnsResolver::requireQueryOpcode).exceptionally(e -> {
                                 lastFailed = server;
                                 return previous;
                             }));
@@ -284,9 +287,17 @@ final class DnsResolver {
         return response.whenComplete((done, thrown) -> inFlight.release());
     }
 
+    /** The records of an UPDATE message may have no data (RFC 2136 section 2.4). */
+    private static Message requireQueryOpcode(Message response) {
+        if (response.getHeader().getOpcode() != Opcode.QUERY) {
+            throw new IllegalArgumentException("the DNS response has another opcode than its query");
+        }
+        return response;
+    }
+
     private static Message reply(Message query, int code, List<Record> records) {
         Message response = new Message(query.getHeader().getID());
-        response.getHeader().setRcode(code);
+        response.getHeader().setRcode(code <= MAX_HEADER_RCODE ? code : Rcode.SERVFAIL);
         response.getHeader().setFlag(Flags.QR);
         response.getHeader().setFlag(Flags.RA);
         if (query.getHeader().getFlag(Flags.RD)) {

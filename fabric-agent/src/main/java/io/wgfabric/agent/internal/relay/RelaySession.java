@@ -34,6 +34,9 @@ final class RelaySession {
     /** The delay before an unreachable relay is tried again. It doubles up to the refresh interval. */
     private static final long FIRST_RETRY_MILLIS = 1_000;
 
+    /** The limit of RFC 8489 section 14.10 for ASCII. It ensures that the nonce fits into a request. */
+    private static final int MAX_NONCE_BYTES = 127;
+
     private static final long MIN_VERIFY_INTERVAL_MILLIS = 2_000;
 
     private static final byte[] KEEPALIVE = StunMessage.builder(StunMessage.INDICATION, StunMessage.newTransaction())
@@ -212,7 +215,7 @@ final class RelaySession {
         }
         endpoint = sender;
         udpReceivedAt = UdpEventLoop.nowMillis();
-        nonce = response.attribute(StunMessage.NONCE).orElse(null);
+        nonce = response.attribute(StunMessage.NONCE).filter(value -> value.length() <= MAX_NONCE_BYTES).orElse(null);
         if (response.type() == StunMessage.SUCCESS) {
             transaction = null;
             attempts = 0;

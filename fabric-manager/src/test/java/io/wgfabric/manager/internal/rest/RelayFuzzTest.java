@@ -86,7 +86,7 @@ final class RelayFuzzTest extends FuzzTestBase implements RelayClient.Listener {
         String frame = "\200\1" + encode(UDP_NODE) + "packet";
         String delimited = "\0" + (char) frame.length() + frame;
         var success = StunInput.builder(StunMessage.SUCCESS).mappedAddress(Endpoint.parse("[2001:db8::1]:1"));
-        var challenge = StunInput.builder(StunMessage.ERROR).add(StunMessage.NONCE, new byte[464]);
+        var challenge = StunInput.builder(StunMessage.ERROR).add(StunMessage.NONCE, bytes(NONCE));
         return List.of(frame, delimited + "\0" + SEPARATOR + delimited.substring(1), registration(), text(success.build()) + SEPARATOR + frame, text(challenge.build()) + SEPARATOR + frame);
     }
 
