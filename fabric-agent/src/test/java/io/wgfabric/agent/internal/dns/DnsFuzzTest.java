@@ -82,7 +82,8 @@ final class DnsFuzzTest extends FuzzTestBase implements DnsServer.HostNames {
                 seed("_db._tcp.fabric.internal.", Type.SRV, "1 2 3 n3"),
                 seed("n3." + DnsServer.SEARCH_PREFIX + "fabric.internal.", Type.A, "10.0.0.3"),
                 seed("3.0.0.10.in-addr.arpa.", Type.PTR, "n3"),
-                seed("a.corp.example.", Type.A, "192.0.2.1"));
+                seed("a.".repeat(119) + "fabric.internal.", Type.TXT, "text ".repeat(250)),
+seed("a.corp.example.", Type.A, "192.0.2.1"));
     }
 
     private static String seed(String name, int type, String answer) throws IOException {
