@@ -279,10 +279,13 @@ final class DnsResolver {
             response = response.thenCompose(
                     previous -> previous.getRcode() != Rcode.SERVFAIL && previous.getRcode() != Rcode.REFUSED
                             ? completedFuture(previous)
-                            : transport.send(query, server, timeout).thenApply(DnsResolver::requireQueryOpcode).exceptionally(e -> {
-                                lastFailed = server;
-                                return previous;
-                            }));
+                            : transport
+                                    .send(query, server, timeout)
+                                    .thenApply(DnsResolver::requireQueryOpcode)
+                                    .exceptionally(e -> {
+                                        lastFailed = server;
+                                        return previous;
+                                    }));
         }
         return response.whenComplete((done, thrown) -> inFlight.release());
     }

@@ -215,7 +215,9 @@ final class RelaySession {
         }
         endpoint = sender;
         udpReceivedAt = UdpEventLoop.nowMillis();
-        nonce = response.attribute(StunMessage.NONCE).filter(value -> value.length() <= MAX_NONCE_BYTES).orElse(null);
+        nonce = response.attribute(StunMessage.NONCE)
+                .filter(value -> value.length() <= MAX_NONCE_BYTES)
+                .orElse(null);
         if (response.type() == StunMessage.SUCCESS) {
             transaction = null;
             attempts = 0;

@@ -1,5 +1,9 @@
 package io.wgfabric.agent.internal.dns;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import io.wgfabric.agent.internal.TestFixtures;
 import io.wgfabric.agent.internal.fuzz.FuzzTestBase;
 import io.wgfabric.api.common.ClusterId;
@@ -18,8 +22,8 @@ import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
-import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -34,9 +38,6 @@ import org.xbill.DNS.OPTRecord;
 import org.xbill.DNS.Record;
 import org.xbill.DNS.Section;
 import org.xbill.DNS.Type;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** Sends a query to a hub and a spoke, from each kind of client. The last part of an input is the upstream response. */
 final class DnsFuzzTest extends FuzzTestBase implements DnsServer.HostNames {
@@ -47,16 +48,30 @@ final class DnsFuzzTest extends FuzzTestBase implements DnsServer.HostNames {
     /** The policy hides this node from the spoke. */
     private static final Member HIDDEN = member(3, NodeRole.PEER);
 
-    private static final DnsClient NON_RECURSIVE = new DnsClient(DnsClient.Kind.MEMBER, SPOKE.addresses().get(0), SPOKE, false);
-    private static final List<DnsClient> CLIENTS = List.of(NON_RECURSIVE, DnsClient.host(HUB.addresses().get(0)), new DnsClient(DnsClient.Kind.SUBNET_HOST, Address.parse("192.168.2.1"), null, true));
+    private static final DnsClient NON_RECURSIVE =
+            new DnsClient(DnsClient.Kind.MEMBER, SPOKE.addresses().get(0), SPOKE, false);
+    private static final List<DnsClient> CLIENTS = List.of(
+            NON_RECURSIVE,
+            DnsClient.host(HUB.addresses().get(0)),
+            new DnsClient(DnsClient.Kind.SUBNET_HOST, Address.parse("192.168.2.1"), null, true));
 
-    private final List<DnsServer.DnsConfig> configs = List.of(config(null), config(new Netmap.SpokeConfig(SPOKE.id(), List.of())));
+    private final List<DnsServer.DnsConfig> configs =
+            List.of(config(null), config(new Netmap.SpokeConfig(SPOKE.id(), List.of())));
 
     private static Member member(int number, NodeRole role) {
-        return new Member(NodeId.of(number), new NodeName("n" + number), role, TestFixtures.addresses("10.0.0." + number, "fd00::" + number),
+        return new Member(
+                NodeId.of(number),
+                new NodeName("n" + number),
+                role,
+                TestFixtures.addresses("10.0.0." + number, "fd00::" + number),
                 new NodePublicKeys(TestFixtures.testKey(number), TestFixtures.testKey(number + 10L)),
                 new NodeEndpoints(TestFixtures.addresses("192.0.2." + number), 51_820, 51_821),
-                null, null, null, TestFixtures.prefixes("192.168." + number + ".0/24"), null, null);
+                null,
+                null,
+                null,
+                TestFixtures.prefixes("192.168." + number + ".0/24"),
+                null,
+                null);
     }
 
     private DnsServer.DnsConfig config(Netmap.@Nullable SpokeConfig spoke) {
@@ -67,9 +82,23 @@ final class DnsFuzzTest extends FuzzTestBase implements DnsServer.HostNames {
                 new DnsRecord(new DnsName("txt"), "\"" + "x".repeat(500) + "\""),
                 new DnsRecord(new DnsName("_db._tcp"), "1 2 3 n3"));
         var dns = new DnsSettings("fabric.internal", records, List.of(new DnsUpstream("corp.example", UPSTREAMS)));
-        var rule = new AccessRule(List.of(PolicySelector.parse("node:n2")), List.of(PolicySelector.parse("node:n1")), null);
-        var netmap = new Netmap(ClusterId.of(1), 1, Revision.ZERO, Netmap.DEFAULT_MTU, TestFixtures.prefixes("10.0.0.0/24", "fd00::/64"),
-                spoke == null ? List.of(HUB, SPOKE, HIDDEN) : List.of(HUB, SPOKE), 1, null, Topology.HUB, spoke, spoke == null ? List.of(rule) : null, dns, null, null);
+        var rule = new AccessRule(
+                List.of(PolicySelector.parse("node:n2")), List.of(PolicySelector.parse("node:n1")), null);
+        var netmap = new Netmap(
+                ClusterId.of(1),
+                1,
+                Revision.ZERO,
+                Netmap.DEFAULT_MTU,
+                TestFixtures.prefixes("10.0.0.0/24", "fd00::/64"),
+                spoke == null ? List.of(HUB, SPOKE, HIDDEN) : List.of(HUB, SPOKE),
+                1,
+                null,
+                Topology.HUB,
+                spoke,
+                spoke == null ? List.of(rule) : null,
+                dns,
+                null,
+                null);
         return new DnsServer.DnsConfig(netmap, UPSTREAMS, HUB.addresses(), this);
     }
 
@@ -83,7 +112,7 @@ final class DnsFuzzTest extends FuzzTestBase implements DnsServer.HostNames {
                 seed("n3." + DnsServer.SEARCH_PREFIX + "fabric.internal.", Type.A, "10.0.0.3"),
                 seed("3.0.0.10.in-addr.arpa.", Type.PTR, "n3"),
                 seed("a.".repeat(119) + "fabric.internal.", Type.TXT, "text ".repeat(250)),
-seed("a.corp.example.", Type.A, "192.0.2.1"));
+                seed("a.corp.example.", Type.A, "192.0.2.1"));
     }
 
     private static String seed(String name, int type, String answer) throws IOException {
@@ -92,7 +121,8 @@ seed("a.corp.example.", Type.A, "192.0.2.1"));
         message.addRecord(new OPTRecord(4_096, 0, 0, 0, subnet), Section.ADDITIONAL);
         String query = text(message.toWire());
         message.getHeader().setFlag(Flags.QR);
-        message.addRecord(Record.fromString(Name.fromString(name), type, DClass.IN, 0, answer, Name.root), Section.ANSWER);
+        message.addRecord(
+                Record.fromString(Name.fromString(name), type, DClass.IN, 0, answer, Name.root), Section.ANSWER);
         return query + SEPARATOR + text(message.toWire());
     }
 

@@ -1,5 +1,9 @@
 package io.wgfabric.agent.internal.paths;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
+
 import io.netty.buffer.Unpooled;
 import io.wgfabric.agent.internal.fuzz.FuzzTestBase;
 import io.wgfabric.agent.internal.fuzz.StunInput;
@@ -15,9 +19,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assertions.fail;
 
 /**
  * Sends connectivity checks to an agent, unsigned as a stranger and signed as its peer. Each part of an input is a
@@ -28,16 +29,28 @@ final class ChecksFuzzTest extends FuzzTestBase {
     private static final NodeId PEER = NodeId.of(2);
     private static final String NONCE = "{nonce.}";
     private static final long PAUSE_UNIT_MILLIS = 100;
-    private static final List<NetworkPath> PATHS = List.of(new NetworkPath.Direct(Endpoint.parse("192.0.2.2:51820")), new NetworkPath.Relayed(NodeId.of(9)));
+    private static final List<NetworkPath> PATHS =
+            List.of(new NetworkPath.Direct(Endpoint.parse("192.0.2.2:51820")), new NetworkPath.Relayed(NodeId.of(9)));
 
     @Override
     protected List<String> seeds() {
         Bytes transaction = Bytes.of(bytes(StunInput.TRANSACTION));
         Bytes initiation = Bytes.of(Arrays.copyOf(new byte[] {1, 0, 0, 0, 1}, 148));
         long nonce = ByteBuffer.wrap(bytes(NONCE)).getLong();
-        var first = new ConnectivityCheck(StunMessage.REQUEST, transaction, new Sequence(nonce, 2), Sequence.NONE, Purpose.DISCOVERY, initiation, false);
-        var late = new ConnectivityCheck(StunMessage.REQUEST, transaction, new Sequence(nonce, 1), Sequence.NONE, Purpose.FAILOVER, null, true);
-        return Stream.of(late, first.response(true, Sequence.NONE, false), first.response(false, new Sequence(1, 1), true))
+        var first = new ConnectivityCheck(
+                StunMessage.REQUEST,
+                transaction,
+                new Sequence(nonce, 2),
+                Sequence.NONE,
+                Purpose.DISCOVERY,
+                initiation,
+                false);
+        var late = new ConnectivityCheck(
+                StunMessage.REQUEST, transaction, new Sequence(nonce, 1), Sequence.NONE, Purpose.FAILOVER, null, true);
+        return Stream.of(
+                        late,
+                        first.response(true, Sequence.NONE, false),
+                        first.response(false, new Sequence(1, 1), true))
                 .map(second -> "\0" + encode(first) + SEPARATOR + "\1" + encode(second))
                 .toList();
     }
@@ -51,11 +64,14 @@ final class ChecksFuzzTest extends FuzzTestBase {
         var tunnel = new SimulatedTunnel(0);
         tunnel.b.agentRuns = false;
         PeerConnection connection = tunnel.a.connection;
-        Bytes key = ConnectivityCheck.deriveKey(connection.config().ownKey(), connection.config().peerKey()).orElseThrow();
+        Bytes key = ConnectivityCheck.deriveKey(
+                        connection.config().ownKey(), connection.config().peerKey())
+                .orElseThrow();
         tunnel.a.send();
         tunnel.run(PAUSE_UNIT_MILLIS);
         List<StunMessage> sent = tunnel.a.sentChecks;
-        Sequence expected = ConnectivityCheck.verify(sent.get(0), key).orElseThrow().acknowledged();
+        Sequence expected =
+                ConnectivityCheck.verify(sent.get(0), key).orElseThrow().acknowledged();
         String nonce = text(expected.encode()).substring(0, Long.BYTES);
         Set<Sequence> accepted = new HashSet<>();
         for (String part : parts(input)) {
@@ -76,13 +92,17 @@ final class ChecksFuzzTest extends FuzzTestBase {
 
     private static void sendUnsigned(PeerConnection connection, byte[] datagram, NetworkPath path) {
         PathState before = connection.state();
-        StunMessage.parse(datagram).ifPresent(message -> connection.onStunMessage(message, path, (response, isFresh) -> fail("answered a stranger")));
+        StunMessage.parse(datagram)
+                .ifPresent(message ->
+                        connection.onStunMessage(message, path, (response, isFresh) -> fail("answered a stranger")));
         assertEquals(before, connection.state());
         connection.onRelayedPacket(Unpooled.wrappedBuffer(datagram));
     }
 
-    private static void sendSigned(PeerConnection connection, StunMessage message, NetworkPath path, Bytes key, Set<Sequence> accepted) {
-        ConnectivityCheck.claimedSender(message, SELF).ifPresent(sender -> assertEquals(SELF + ":" + sender, message.username()));
+    private static void sendSigned(
+            PeerConnection connection, StunMessage message, NetworkPath path, Bytes key, Set<Sequence> accepted) {
+        ConnectivityCheck.claimedSender(message, SELF)
+                .ifPresent(sender -> assertEquals(SELF + ":" + sender, message.username()));
         ConnectivityCheck check = ConnectivityCheck.verify(message, key).orElseThrow();
         assertEquals(check, decode(check.encode(PEER, SELF, key), key));
         connection.onStunMessage(message, path, (response, isFresh) -> {
@@ -94,6 +114,7 @@ final class ChecksFuzzTest extends FuzzTestBase {
     }
 
     private static ConnectivityCheck decode(byte[] datagram, Bytes key) {
-        return ConnectivityCheck.verify(StunMessage.parse(datagram).orElseThrow(), key).orElseThrow();
+        return ConnectivityCheck.verify(StunMessage.parse(datagram).orElseThrow(), key)
+                .orElseThrow();
     }
 }

@@ -1,5 +1,8 @@
 package io.wgfabric.agent.internal.fuzz;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import com.sun.management.ThreadMXBean;
 import java.io.IOException;
@@ -14,8 +17,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.provider.MethodSource;
-import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
  * A coverage-guided fuzz test. An ordinary build replays its seeds and its corpus, and {@code .ci/fuzz} searches for new
@@ -76,7 +77,10 @@ public abstract class FuzzTestBase {
     private List<byte[]> corpus() throws IOException {
         String name = "/fuzz/" + getClass().getSimpleName() + ".txt";
         try (InputStream in = Objects.requireNonNull(getClass().getResourceAsStream(name), name)) {
-            return text(in.readAllBytes()).lines().map(line -> Base64.getDecoder().decode(line.split(" #", 2)[0])).toList();
+            return text(in.readAllBytes())
+                    .lines()
+                    .map(line -> Base64.getDecoder().decode(line.split(" #", 2)[0]))
+                    .toList();
         }
     }
 

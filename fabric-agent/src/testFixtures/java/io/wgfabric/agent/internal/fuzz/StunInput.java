@@ -25,7 +25,11 @@ public final class StunInput {
         byte[] content = FuzzTestBase.bytes(message.replace(TRANSACTION, FuzzTestBase.text(transaction.toArray())));
         byte[] padded = Arrays.copyOf(content, Math.max(HEADER_BYTES, (content.length + 3) & ~3));
         ByteBuffer.wrap(padded).putShort(2, (short) (padded.length + INTEGRITY_BYTES - HEADER_BYTES));
-        return ByteBuffer.allocate(padded.length + INTEGRITY_BYTES).put(padded).putInt(INTEGRITY_TYPE_AND_LENGTH).put(StunMessage.hmac(key, padded)).array();
+        return ByteBuffer.allocate(padded.length + INTEGRITY_BYTES)
+                .put(padded)
+                .putInt(INTEGRITY_TYPE_AND_LENGTH)
+                .put(StunMessage.hmac(key, padded))
+                .array();
     }
 
     /** Reverses {@link #sign}. */

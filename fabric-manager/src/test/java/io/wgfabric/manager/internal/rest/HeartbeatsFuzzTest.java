@@ -1,6 +1,8 @@
 package io.wgfabric.manager.internal.rest;
 
-import io.wgfabric.manager.internal.server.TestCluster;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import io.wgfabric.agent.internal.fuzz.FuzzTestBase;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
@@ -8,6 +10,7 @@ import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.http.RestResponse;
 import io.wgfabric.manager.internal.rest.auth.WebUiSessionStore;
 import io.wgfabric.manager.internal.server.ManagerHttpServer;
+import io.wgfabric.manager.internal.server.TestCluster;
 import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
@@ -28,8 +31,6 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
  * Sends heartbeats and the other requests of an authenticated peer to a manager. None may cause an internal error, either
@@ -39,7 +40,8 @@ final class HeartbeatsFuzzTest extends FuzzTestBase {
     private static final NodeId NODE = NodeId.of(1);
     private static final int REQUESTS_PER_MANAGER = 1_000;
     private static final int MAX_ERROR_BYTES = 2_048;
-    private static final List<String> OPERATOR_PATHS = List.of("/v1/nodes", "/v1/nodes/" + NODE + "/tunnels", "/v1/status", "/v1/rollout", "/metrics");
+    private static final List<String> OPERATOR_PATHS =
+            List.of("/v1/nodes", "/v1/nodes/" + NODE + "/tunnels", "/v1/status", "/v1/rollout", "/metrics");
     private static final String HEARTBEAT = """
             {"epoch":1,"applied":5,"converged":4,"version":"1","maxFeatureLevel":1,"backend":"none","peers":1,\
             "caGeneration":1,"rejectedNetmaps":0,%s}""";
@@ -73,7 +75,9 @@ final class HeartbeatsFuzzTest extends FuzzTestBase {
         SampleRequests.prepare("GET /v1/nodes/{id}/gateway-keys", NODE, manager);
         SampleRequests.prepare("POST /v1/nodes/{id}/keys", NODE, manager);
         var identity = new NodeIdentity(manager.context.keyring().cluster(), NodeRole.PEER, NODE);
-        chain = new X509Certificate[] {manager.context.keyring().ca().issueNode(keyPair.getPublic(), identity, manager.clock.instant())};
+        chain = new X509Certificate[] {
+            manager.context.keyring().ca().issueNode(keyPair.getPublic(), identity, manager.clock.instant())
+        };
         placeholders = Map.of(
                 "{token}", manager.issueToken(NodeRole.PEER, 10).text(),
                 "{device-token}", manager.issueToken(NodeRole.DEVICE, 10).text(),
@@ -89,12 +93,27 @@ final class HeartbeatsFuzzTest extends FuzzTestBase {
     @Override
     protected List<String> seeds() {
         List<String> seeds = new ArrayList<>();
-        HEARTBEAT_FIELDS.lines().forEach(fields -> seeds.add(seed("POST /v1/heartbeat", String.format(HEARTBEAT, fields))));
+        HEARTBEAT_FIELDS
+                .lines()
+                .forEach(fields -> seeds.add(seed("POST /v1/heartbeat", String.format(HEARTBEAT, fields))));
         seeds.add(seed("POST /v1/join", sample("POST /v1/join").replaceFirst("(?<=token\":\")[^\"]+", "{token}")));
-        seeds.add(seed("POST /v1/devices/join", sample("POST /v1/devices/join").replaceFirst("(?<=token\":\")[^\"]+", "{device-token}")));
-        Stream.of("POST /v1/heartbeat", "POST /v1/join", "POST /v1/probe-results", "POST /v1/nodes/{id}/keys", "POST /v1/nodes/{id}/preshared-keys",
-                "POST /v1/nodes/{id}/certificate", "PUT /v1/nodes/{id}/ipv6", "PUT /v1/nodes/{id}/endpoints", "PUT /v1/nodes/{id}/advertised-routes",
-                "GET /v1/nodes/{id}/tunnels", "GET /v1/callers/10.0.0.3", "GET /v1/netmap", "GET /v1/watch")
+        seeds.add(seed(
+                "POST /v1/devices/join",
+                sample("POST /v1/devices/join").replaceFirst("(?<=token\":\")[^\"]+", "{device-token}")));
+        Stream.of(
+                        "POST /v1/heartbeat",
+                        "POST /v1/join",
+                        "POST /v1/probe-results",
+                        "POST /v1/nodes/{id}/keys",
+                        "POST /v1/nodes/{id}/preshared-keys",
+                        "POST /v1/nodes/{id}/certificate",
+                        "PUT /v1/nodes/{id}/ipv6",
+                        "PUT /v1/nodes/{id}/endpoints",
+                        "PUT /v1/nodes/{id}/advertised-routes",
+                        "GET /v1/nodes/{id}/tunnels",
+                        "GET /v1/callers/10.0.0.3",
+                        "GET /v1/netmap",
+                        "GET /v1/watch")
                 .forEach(route -> seeds.add(seed(route, sample(route))));
         seeds.add(seed("GET /v1/sign-in", "") + SEPARATOR + "Authorization: Bearer e30.e30.AA");
         seeds.add(seed("GET /v1/sign-in", "") + SEPARATOR + "Cookie: " + WebUiSessionStore.COOKIE + "=a; b=c");
@@ -106,7 +125,12 @@ final class HeartbeatsFuzzTest extends FuzzTestBase {
     }
 
     private static String seed(String route, String body) {
-        return String.join(SEPARATOR, route.replace(" ", SEPARATOR).replace("{id}", NODE.text()), route.startsWith("GET") ? "limit=1" : "", body, Heartbeat.INSTANCE_HEADER + ": a");
+        return String.join(
+                SEPARATOR,
+                route.replace(" ", SEPARATOR).replace("{id}", NODE.text()),
+                route.startsWith("GET") ? "limit=1" : "",
+                body,
+                Heartbeat.INSTANCE_HEADER + ": a");
     }
 
     @Override
@@ -137,7 +161,8 @@ final class HeartbeatsFuzzTest extends FuzzTestBase {
 
     private void checkReaders() throws Exception {
         for (String path : OPERATOR_PATHS) {
-            RestResponse response = send(List.of("GET", path, "", "", "Authorization: Bearer " + manager.operator.reveal()));
+            RestResponse response =
+                    send(List.of("GET", path, "", "", "Authorization: Bearer " + manager.operator.reveal()));
             assertEquals(200, response.status(), path);
         }
         // Other managers must be able to read the heartbeat, and other nodes the netmap.
@@ -150,8 +175,21 @@ final class HeartbeatsFuzzTest extends FuzzTestBase {
     }
 
     private RestResponse send(List<String> parts) throws Exception {
-        Function<String, @Nullable String> headers = name -> parts.stream().skip(4).filter(header -> header.startsWith(name + ": ")).map(header -> header.substring(name.length() + 2)).findFirst().orElse(null);
-        var request = new RestRequest(parts.get(0), parts.get(1), parts.get(2), headers, bytes(parts.get(3)), "192.0.2.1", chain, RestRequest.Connection.NOOP);
+        Function<String, @Nullable String> headers = name -> parts.stream()
+                .skip(4)
+                .filter(header -> header.startsWith(name + ": "))
+                .map(header -> header.substring(name.length() + 2))
+                .findFirst()
+                .orElse(null);
+        var request = new RestRequest(
+                parts.get(0),
+                parts.get(1),
+                parts.get(2),
+                headers,
+                bytes(parts.get(3)),
+                "192.0.2.1",
+                chain,
+                RestRequest.Connection.NOOP);
         return manager.service.handle(request).toCompletableFuture().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
@@ -160,7 +198,11 @@ final class HeartbeatsFuzzTest extends FuzzTestBase {
         public void check(ServerSettings settings) {}
 
         @Override
-        public AutoCloseable serve(RestService service, X509ExtendedKeyManager keys, X509ExtendedTrustManager trust, ServerSettings settings) {
+        public AutoCloseable serve(
+                RestService service,
+                X509ExtendedKeyManager keys,
+                X509ExtendedTrustManager trust,
+                ServerSettings settings) {
             return service;
         }
     }

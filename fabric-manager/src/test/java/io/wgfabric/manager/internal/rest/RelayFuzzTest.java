@@ -1,5 +1,9 @@
 package io.wgfabric.manager.internal.rest;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -34,9 +38,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.logging.Logger;
 import org.junit.jupiter.api.AfterAll;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
  * Sends the parts of an input to a relay: as datagrams of a stranger and of a member, as signed registrations, and as the
@@ -50,7 +51,8 @@ final class RelayFuzzTest extends FuzzTestBase implements RelayClient.Listener {
 
     private final TestManager manager = TestManager.start();
     private final Relay relay = manager.service.relay();
-    private final InetSocketAddress address = new InetSocketAddress(ANY_PORT.getAddress(), relay.listen(ANY_PORT, List.of()));
+    private final InetSocketAddress address =
+            new InetSocketAddress(ANY_PORT.getAddress(), relay.listen(ANY_PORT, List.of()));
     private final Bytes key = manager.context.relayKeys().keyOf(UDP_NODE);
     private final DatagramSocket member = new DatagramSocket(ANY_PORT);
     private final DatagramChannel stranger = DatagramChannel.open().bind(ANY_PORT);
@@ -68,7 +70,8 @@ final class RelayFuzzTest extends FuzzTestBase implements RelayClient.Listener {
         NodeId self = manager.context.self();
         clientKey = manager.context.relayKeys().keyOf(self);
         var api = new ControlPlaneClient(manager.managerTls, List.of("127.0.0.1:" + manager.port()), null);
-        client = loop.call(() -> new RelayClient(self, loop, UdpSocket.bind(loop, ANY_PORT, (socket, datagram, sender) -> {}), api, this));
+        client = loop.call(() -> new RelayClient(
+                self, loop, UdpSocket.bind(loop, ANY_PORT, (socket, datagram, sender) -> {}), api, this));
         socketLogger.setFilter(entry -> entry.getThrown() == null || loggedErrors.add(entry.getThrown()));
     }
 
@@ -87,15 +90,24 @@ final class RelayFuzzTest extends FuzzTestBase implements RelayClient.Listener {
         String delimited = "\0" + (char) frame.length() + frame;
         var success = StunInput.builder(StunMessage.SUCCESS).mappedAddress(Endpoint.parse("[2001:db8::1]:1"));
         var challenge = StunInput.builder(StunMessage.ERROR).add(StunMessage.NONCE, bytes(NONCE));
-        return List.of(frame, delimited + "\0" + SEPARATOR + delimited.substring(1), registration(), text(success.build()) + SEPARATOR + frame, text(challenge.build()) + SEPARATOR + frame);
+        return List.of(
+                frame,
+                delimited + "\0" + SEPARATOR + delimited.substring(1),
+                registration(),
+                text(success.build()) + SEPARATOR + frame,
+                text(challenge.build()) + SEPARATOR + frame);
     }
 
     private static String registration() {
-        return text(StunInput.builder(StunMessage.REQUEST).username(UDP_NODE.text()).add(StunMessage.NONCE, bytes(NONCE)).build());
+        return text(StunInput.builder(StunMessage.REQUEST)
+                .username(UDP_NODE.text())
+                .add(StunMessage.NONCE, bytes(NONCE))
+                .build());
     }
 
     private static String encode(NodeId node) {
-        return text(ByteBuffer.allocate(Long.BYTES).putLong(RelayFrame.bits(node)).array());
+        return text(
+                ByteBuffer.allocate(Long.BYTES).putLong(RelayFrame.bits(node)).array());
     }
 
     @Override
@@ -107,8 +119,12 @@ final class RelayFuzzTest extends FuzzTestBase implements RelayClient.Listener {
         List<String> expected = new ArrayList<>();
 
         Iterator<String> chunks = parts.stream().filter(part -> !part.isEmpty()).iterator();
-        relay.forward(HTTP_NODE, () -> CompletableFuture.completedFuture(bytes(chunks.hasNext() ? chunks.next() : ""))).toCompletableFuture().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
-        RelayFrame.readDelimited(Unpooled.wrappedBuffer(bytes(String.join("", parts))), frame -> forwarded(ByteBufUtil.getBytes(frame), HTTP_NODE).ifPresent(expected::add));
+        relay.forward(HTTP_NODE, () -> CompletableFuture.completedFuture(bytes(chunks.hasNext() ? chunks.next() : "")))
+                .toCompletableFuture()
+                .get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        RelayFrame.readDelimited(
+                Unpooled.wrappedBuffer(bytes(String.join("", parts))),
+                frame -> forwarded(ByteBufUtil.getBytes(frame), HTTP_NODE).ifPresent(expected::add));
         for (String part : parts) {
             stranger.send(ByteBuffer.wrap(bytes(part)), address);
             for (byte[] datagram : List.of(bytes(part), sign(part, StunMessage.newTransaction()))) {
@@ -118,7 +134,9 @@ final class RelayFuzzTest extends FuzzTestBase implements RelayClient.Listener {
         }
 
         List<String> received = registerAndReceive();
-        List<String> frames = received.stream().filter(each -> StunMessage.parse(bytes(each)).isEmpty()).toList();
+        List<String> frames = received.stream()
+                .filter(each -> StunMessage.parse(bytes(each)).isEmpty())
+                .toList();
         assertTrue(relay.droppedPackets() == dropped ? expected.equals(frames) : expected.containsAll(frames));
         assertNull(stranger.receive(ByteBuffer.allocate(1)), "answered a stranger");
         assertEquals(List.of(), loggedErrors);
@@ -128,7 +146,8 @@ final class RelayFuzzTest extends FuzzTestBase implements RelayClient.Listener {
     /** Returns what the UDP node must receive when a node sends a frame. */
     private static Optional<String> forwarded(byte[] frame, NodeId source) {
         return Optional.of(text(frame))
-                .filter(sent -> RelayFrame.isValid(Unpooled.wrappedBuffer(frame)) && sent.startsWith(encode(UDP_NODE), 2))
+                .filter(sent ->
+                        RelayFrame.isValid(Unpooled.wrappedBuffer(frame)) && sent.startsWith(encode(UDP_NODE), 2))
                 .map(sent -> sent.substring(0, 2) + encode(source) + sent.substring(RelayFrame.HEADER_BYTES));
     }
 
@@ -164,10 +183,13 @@ final class RelayFuzzTest extends FuzzTestBase implements RelayClient.Listener {
             loop.execute(() -> client.setRelays(List.of(malicious)));
             Bytes transaction = StunMessage.parse(receive(socket)).orElseThrow().transaction();
             Optional<StunMessage> signed = StunMessage.parse(StunInput.sign(response, transaction, clientKey));
-            CompletableFuture.runAsync(() -> {
-                signed.ifPresent(message -> client.onStunMessage(message, source));
-                client.setRelays(List.of());
-            }, loop).join();
+            CompletableFuture.runAsync(
+                            () -> {
+                                signed.ifPresent(message -> client.onStunMessage(message, source));
+                                client.setRelays(List.of());
+                            },
+                            loop)
+                    .join();
         }
     }
 

@@ -94,8 +94,9 @@ final class TestManager implements AutoCloseable {
         this(role, stallTimeout, burst, TestHttpServerFactory.DEFAULT, TestCluster.settings("m1"));
     }
 
-    private TestManager(OperatorRole role, Duration stallTimeout, int burst, ManagerHttpServer frontend, ServerSettings settings) {
-this.settings = settings;
+    private TestManager(
+            OperatorRole role, Duration stallTimeout, int burst, ManagerHttpServer frontend, ServerSettings settings) {
+        this.settings = settings;
         ClusterId cluster = ClusterId.of(RANDOM.nextLong());
         NodeId self = NodeId.of(RANDOM.nextLong());
         byte[] sealingKey = SecretCipher.generateKey();
@@ -177,10 +178,10 @@ this.settings = settings;
     }
 
     static TestManager start(ManagerHttpServer frontend) {
-return start(frontend, TestCluster.settings("m1"));
-}
+        return start(frontend, TestCluster.settings("m1"));
+    }
 
-static TestManager start(ManagerHttpServer frontend, ServerSettings settings) {
+    static TestManager start(ManagerHttpServer frontend, ServerSettings settings) {
         return new TestManager(OperatorRole.ADMIN, NetmapUpdateSender.STALL_TIMEOUT, UNLIMITED, frontend, settings);
     }
 

@@ -1,5 +1,8 @@
 package io.wgfabric.peer.internal.proxy;
 
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import io.wgfabric.agent.internal.fuzz.FuzzTestBase;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -19,8 +22,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
  * Runs the SOCKS and HTTP proxies on sockets in memory. The first byte of an input selects the protocol. The first part
@@ -34,17 +35,20 @@ final class ProxiesFuzzTest extends FuzzTestBase {
         String chunked = "Transfer-Encoding: chunked||1;a=b|x|0|Trailer-Field: c||";
         String upgrade = "Connection: upgrade|Upgrade: websocket||data";
         return Stream.of(
-                "S\5\1\0\5\1\0\3\1a\0Pdata" + SEPARATOR + "reply",
-                "S\5\1\0\5\1\0\4" + "\1".repeat(16) + "\0Pdata",
-                "U\0\0\0\1\12\0\0\1\0Pdata",
-                "U\0\0\0\3\1a\0Pdata",
-                "HGET http://a/ HTTP/1.1|A: " + "b".repeat(ProxyLimits.SMALL_BUFFER_BYTES) + "||",
-"HCONNECT [fd00::1]:443 HTTP/1.1||data",
-                "HGET http://a/?b HTTP/1.0|Proxy-Authorization: c||" + SEPARATOR + "HTTP/1.0 200 OK||body",
-                "HPOST http://a:81 HTTP/1.1|" + chunked + SEPARATOR + "HTTP/1.1 100 Go||HTTP/1.1 200 OK|" + chunked,
-                "HPUT http://a/ HTTP/1.1|Content-Length: 1||xHEAD http://a/ HTTP/1.1||" + SEPARATOR + "HTTP/1.1 200 OK|Content-Length: 1||x",
-                "PGET / HTTP/1.1|Host: a|" + upgrade + SEPARATOR + "HTTP/1.1 101 OK|" + upgrade)
-                .map(seed -> seed.replace("|", "\r\n")).toList();
+                        "S\5\1\0\5\1\0\3\1a\0Pdata" + SEPARATOR + "reply",
+                        "S\5\1\0\5\1\0\4" + "\1".repeat(16) + "\0Pdata",
+                        "U\0\0\0\1\12\0\0\1\0Pdata",
+                        "U\0\0\0\3\1a\0Pdata",
+                        "HGET http://a/ HTTP/1.1|A: " + "b".repeat(ProxyLimits.SMALL_BUFFER_BYTES) + "||",
+                        "HCONNECT [fd00::1]:443 HTTP/1.1||data",
+                        "HGET http://a/?b HTTP/1.0|Proxy-Authorization: c||" + SEPARATOR + "HTTP/1.0 200 OK||body",
+                        "HPOST http://a:81 HTTP/1.1|" + chunked + SEPARATOR + "HTTP/1.1 100 Go||HTTP/1.1 200 OK|"
+                                + chunked,
+                        "HPUT http://a/ HTTP/1.1|Content-Length: 1||xHEAD http://a/ HTTP/1.1||" + SEPARATOR
+                                + "HTTP/1.1 200 OK|Content-Length: 1||x",
+                        "PGET / HTTP/1.1|Host: a|" + upgrade + SEPARATOR + "HTTP/1.1 101 OK|" + upgrade)
+                .map(seed -> seed.replace("|", "\r\n"))
+                .toList();
     }
 
     @Override
@@ -100,7 +104,8 @@ final class ProxiesFuzzTest extends FuzzTestBase {
         void forwardDatagram() throws IOException {
             try (DatagramSocket socket = newDatagramSocket(ProxyTestBase.ANY_PORT)) {
                 var association = new UdpAssociation(this, socket, socket, LOOPBACK, 0);
-                SocketTask.runQuietly(() -> association.forwardRequest(new DatagramPacket(bytes(request), request.length(), LOOPBACK, 1)));
+                SocketTask.runQuietly(() ->
+                        association.forwardRequest(new DatagramPacket(bytes(request), request.length(), LOOPBACK, 1)));
             }
         }
 
