@@ -42,9 +42,6 @@ final class HeartbeatsFuzzTest extends FuzzTestBase {
     private static final int MAX_ERROR_BYTES = 2_048;
     private static final List<String> OPERATOR_PATHS =
             List.of("/v1/nodes", "/v1/nodes/" + NODE + "/tunnels", "/v1/status", "/v1/rollout", "/metrics");
-    private static final String HEARTBEAT = """
-            {"epoch":1,"applied":5,"converged":4,"version":"1","maxFeatureLevel":1,"backend":"none","peers":1,\
-            "caGeneration":1,"rejectedNetmaps":0,%s}""";
 
     /** One line for each seed. The largest numbers are there because mutations of text rarely produce them. */
     private static final String HEARTBEAT_FIELDS = """
@@ -93,9 +90,7 @@ final class HeartbeatsFuzzTest extends FuzzTestBase {
     @Override
     protected List<String> seeds() {
         List<String> seeds = new ArrayList<>();
-        HEARTBEAT_FIELDS
-                .lines()
-                .forEach(fields -> seeds.add(seed("POST /v1/heartbeat", String.format(HEARTBEAT, fields))));
+        HEARTBEAT_FIELDS.lines().forEach(fields -> seeds.add(seed("POST /v1/heartbeat", heartbeatWith(fields))));
         seeds.add(seed("POST /v1/join", sample("POST /v1/join").replaceFirst("(?<=token\":\")[^\"]+", "{token}")));
         seeds.add(seed(
                 "POST /v1/devices/join",
@@ -205,5 +200,11 @@ final class HeartbeatsFuzzTest extends FuzzTestBase {
                 ServerSettings settings) {
             return service;
         }
+    }
+
+    private static String heartbeatWith(String fields) {
+        return """
+                {"epoch":1,"applied":5,"converged":4,"version":"1","maxFeatureLevel":1,"backend":"none","peers":1,\
+                "caGeneration":1,"rejectedNetmaps":0,%s}""".formatted(fields);
     }
 }
