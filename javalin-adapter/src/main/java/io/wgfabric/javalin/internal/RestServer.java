@@ -10,18 +10,25 @@ import io.wgfabric.manager.internal.server.PortChecker;
 import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.protocol.internal.crypto.TlsContexts;
 import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.lang.module.ModuleDescriptor;
 import java.net.InetSocketAddress;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.eclipse.jetty.alpn.server.ALPNServerConnectionFactory;
+import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http2.server.HTTP2ServerConnectionFactory;
+import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.server.ConnectionFactory;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.HttpConnectionFactory;
@@ -38,6 +45,8 @@ import org.eclipse.jetty.util.thread.QueuedThreadPool;
 public final class RestServer implements AutoCloseable {
     /** The default factory for a manager's HTTP server. It uses the default connection limits. */
     public static final ManagerHttpServer FRONTEND = frontend(ConnectionLimits.DEFAULT);
+
+    private static final Logger LOGGER = System.getLogger(RestServer.class.getName());
 
     private static final int MAX_THREADS = 64;
     private static final int MIN_THREADS = 4;
@@ -151,21 +160,47 @@ public final class RestServer implements AutoCloseable {
         HttpConfiguration http = new HttpConfiguration(baseConfig);
         // Disable the SNI host check, because nodes are identified by node identity and not by host name.
         http.addCustomizer(new SecureRequestCustomizer(false));
-        HTTP2ServerConnectionFactory h2 = new HTTP2ServerConnectionFactory(http);
-        h2.setMaxConcurrentStreams(MAX_STREAMS);
-        // Watch streams are long-lived; their pings and the stall limit replace the idle timeout.
-        h2.setStreamIdleTimeout(-1);
-        ALPNServerConnectionFactory alpn = new ALPNServerConnectionFactory();
-        alpn.setDefaultProtocol("http/1.1");
-        ConnectionFactory[] protocols = {
-            new SslConnectionFactory(ssl, "alpn"), alpn, h2, new HttpConnectionFactory(http)
-        };
+        ConnectionFactory[] protocols = protocols(ssl, http);
         ServerConnector connector = server.getThreadPool() instanceof QueuedThreadPool threads
                 ? new ThrottlingJettyConnector(server, threads, protocols)
                 : new ServerConnector(server, protocols);
         connector.setHost(address.getHostString());
         connector.setPort(address.getPort());
         return connector;
+    }
+
+    private static ConnectionFactory[] protocols(SslContextFactory.Server ssl, HttpConfiguration http) {
+        // Jetty's modules must match even in the patch release. A mix can lose response bodies without an error.
+        List<String> versions = Stream.of(
+                        Server.class,
+                        HttpFields.class,
+                        EndPoint.class,
+                        SslContextFactory.class,
+                        HTTP2ServerConnectionFactory.class)
+                .map(RestServer::versionOf)
+                .distinct()
+                .toList();
+        if (versions.size() > 1) {
+            LOGGER.log(
+                    Level.WARNING,
+                    "HTTP/2 is disabled, because this application mixes Jetty {0}; import org.eclipse.jetty:jetty-bom to use one version",
+                    String.join(" and ", versions));
+            return new ConnectionFactory[] {new SslConnectionFactory(ssl, "http/1.1"), new HttpConnectionFactory(http)};
+        }
+        HTTP2ServerConnectionFactory h2 = new HTTP2ServerConnectionFactory(http);
+        h2.setMaxConcurrentStreams(MAX_STREAMS);
+        // Watch streams are long-lived; their pings and the stall limit replace the idle timeout.
+        h2.setStreamIdleTimeout(-1);
+        ALPNServerConnectionFactory alpn = new ALPNServerConnectionFactory();
+        alpn.setDefaultProtocol("http/1.1");
+        return new ConnectionFactory[] {new SslConnectionFactory(ssl, "alpn"), alpn, h2, new HttpConnectionFactory(http)
+        };
+    }
+
+    private static String versionOf(Class<?> type) {
+        return Optional.ofNullable(type.getModule().getDescriptor())
+                .flatMap(ModuleDescriptor::rawVersion)
+                .orElseGet(() -> String.valueOf(type.getPackage().getImplementationVersion()));
     }
 
     /** Stops the server. The service is closed first, so that shutdown does not wait for open streams. */
