@@ -45,9 +45,14 @@ record LocalGateway(LocalNodeStore store, NodeId id, String overlayInterface) {
     void advertise(List<Prefix> routes, List<Prefix> withoutSnat) throws IOException {
         NodeClientFactory.of(store)
                 .call("PUT", "/v1/nodes/" + id + "/advertised-routes", new SetRoutesRequest(routes), String.class);
-        new HostSettingsStore(store).saveRoutesWithoutSnat(withoutSnat);
-        new HostSettingsStore(store).saveAdvertisedRoutes(routes);
-        new AgentApiClient(store).reloadSettings();
+        var settings = new HostSettingsStore(store);
+        // A cutover repeats the import, and must not wait for an agent that has nothing to reload.
+        if (!Set.copyOf(routes).equals(Set.copyOf(settings.advertisedRoutes()))
+                || !Set.copyOf(withoutSnat).equals(Set.copyOf(settings.routesWithoutSnat()))) {
+            settings.saveRoutesWithoutSnat(withoutSnat);
+            settings.saveAdvertisedRoutes(routes);
+            new AgentApiClient(store).reloadSettings();
+        }
     }
 
     boolean hasPolicy() throws IOException {
