@@ -15,7 +15,6 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -36,7 +35,8 @@ final class PeerTutorialTest {
     @BeforeEach
     void createProject(@TempDir Path directory) throws IOException {
         project = directory;
-        Files.setPosixFilePermissions(project, PosixFilePermissions.fromString("rwxrwxrwx"));
+        // Two users write here. A peer accepts that only in a sticky directory.
+        Files.setAttribute(project, "unix:mode", 01777);
         Path jars = Files.createDirectories(project.resolve("target/dependency"));
         for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
             if (entry.endsWith(".jar")) {
