@@ -128,7 +128,7 @@ final class HelperBuild {
 
     private static Toolchain findToolchain() throws IOException, InterruptedException {
         int[] minimum = version("(?m)^go ", Files.readString(SOURCES.resolve("go.mod")));
-        String advice = "install Go " + minimum[0] + "." + minimum[1] + " or newer";
+        String advice = "install Go " + minimum[0] + "." + minimum[1] + "." + minimum[2] + " or newer";
         String[] values;
         try {
             values = run(HOST, "go", "env", "GOVERSION", "GOHOSTOS", "GOHOSTARCH", "GOROOT")

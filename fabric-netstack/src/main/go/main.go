@@ -50,7 +50,11 @@ func main() {
 	directory := os.Args[1]
 	// Terminals and service managers signal all processes, and the JVM's shutdown hooks may still need the network.
 	signal.Ignore(os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
-	n, err := newNetwork()
+	budgetBytes, err := parseBudget(os.Getenv(budgetVariable))
+	if err != nil {
+		log.Fatal(err)
+	}
+	n, err := newNetwork(budgetBytes)
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -151,18 +155,30 @@ func clientsOfParent(server netip.AddrPort) ([]byte, error) {
 // client is a connection from the JVM.
 type client struct{ *net.UnixConn }
 
-// receive reads a frame, into buffer if it fits. A partial frame yields io.ErrUnexpectedEOF.
+// receive reads a frame, into buffer if it fits. A partial or oversized frame yields io.ErrUnexpectedEOF.
 func (c client) receive(buffer []byte) ([]byte, error) {
+	size, err := c.receiveLength()
+	if err != nil {
+		return nil, err
+	}
+	return c.receiveBytes(buffer, size)
+}
+
+func (c client) receiveLength() (int, error) {
 	var length [lengthBytes]byte
 	if n, err := io.ReadFull(c, length[:]); n == 0 {
-		return nil, io.EOF
+		return 0, io.EOF
 	} else if err != nil {
-		return nil, io.ErrUnexpectedEOF
+		return 0, io.ErrUnexpectedEOF
 	}
 	size := int(binary.BigEndian.Uint32(length[:]))
 	if size > maxFrameBytes {
-		return nil, fmt.Errorf("frame of %d bytes exceeds the limit", size)
+		return 0, fmt.Errorf("frame of %d bytes exceeds the limit: %w", size, io.ErrUnexpectedEOF)
 	}
+	return size, nil
+}
+
+func (c client) receiveBytes(buffer []byte, size int) ([]byte, error) {
 	if size > cap(buffer) {
 		buffer = make([]byte, size)
 	}

@@ -36,8 +36,22 @@ type config struct {
 	}
 	SharedPorts []struct{ WireGuard, Agent uint16 }
 	Listeners   []uint16
-	Rules       []rule
+	Access      access
 }
+
+func (c *config) isValid() bool {
+	if c == nil || slices.Contains(c.Addresses, netip.Addr{}) {
+		return false
+	}
+	for _, route := range c.Routes {
+		if !route.Destination.IsValid() || !isSlot(route.Slot) {
+			return false
+		}
+	}
+	return true
+}
+
+func isSlot(slot int) bool { return 0 <= slot && slot < slotCount }
 
 // network is a TCP/IP stack with one link, which distributes packets to the WireGuard interfaces. Connections therefore
 // survive a move between them.
@@ -47,16 +61,16 @@ type network struct {
 	config  atomic.Pointer[config]
 	tunnels [slotCount]atomic.Pointer[tunnel]
 	denials denials
+	budget  *budget
 
 	mu         sync.Mutex
-	sequence   int64              // of the current configuration
-	handshakes map[netip.Addr]int // the incomplete inbound ones, by source
+	sequence   int64 // of the current configuration
 	backlogs   map[uint16]chan *stream
 	streams    map[*stream]struct{}
 	udpSockets map[uint16]*gonet.UDPConn
 }
 
-func newNetwork() (*network, error) {
+func newNetwork(budgetBytes int) (*network, error) {
 	n := &network{
 		Endpoint: channel.New(0, 0, ""),
 		stack: stack.New(stack.Options{
@@ -64,7 +78,7 @@ func newNetwork() (*network, error) {
 			TransportProtocols: []stack.TransportProtocolFactory{tcp.NewProtocol, udp.NewProtocol, icmp.NewProtocol4, icmp.NewProtocol6},
 			HandleLocal:        true,
 		}),
-		handshakes: map[netip.Addr]int{},
+		budget:     newBudget(budgetBytes),
 		backlogs:   map[uint16]chan *stream{},
 		streams:    map[*stream]struct{}{},
 		udpSockets: map[uint16]*gonet.UDPConn{},
@@ -72,19 +86,28 @@ func newNetwork() (*network, error) {
 	n.config.Store(&config{MTU: minMTU})
 	// Unlike a listening socket, a forwarder cannot reuse the ports of a connection in TIME-WAIT.
 	timeWait := tcpip.TCPTimeWaitTimeoutOption(time.Second / 2)
-	if err := n.stack.SetTransportProtocolOption(tcp.ProtocolNumber, &timeWait); err != nil {
-		return nil, toError(err)
+	for _, option := range []tcpip.SettableTransportProtocolOption{
+		&timeWait,
+		&tcpip.TCPReceiveBufferSizeRangeOption{Min: minReceiveBytes, Default: minReceiveBytes, Max: maxBufferBytes},
+		&tcpip.TCPSendBufferSizeRangeOption{Min: minSendBytes, Default: minSendBytes, Max: maxBufferBytes},
+	} {
+		if err := n.stack.SetTransportProtocolOption(tcp.ProtocolNumber, option); err != nil {
+			return nil, toError(err)
+		}
 	}
 	// These handlers get the packets that belong to no socket. A denied SYN or datagram gets no response.
-	n.stack.SetTransportProtocolHandler(tcp.ProtocolNumber, tcp.NewForwarder(n.stack, 0, 8*backlog, n.onSYN).HandlePacket)
+	n.stack.SetTransportProtocolHandler(tcp.ProtocolNumber, tcp.NewForwarder(n.stack, minReceiveBytes, 2*n.budget.connections.capacity, n.onSYN).HandlePacket)
 	n.stack.SetTransportProtocolHandler(udp.ProtocolNumber, func(id stack.TransportEndpointID, _ *stack.PacketBuffer) bool {
-		return !n.admit(flow{"udp", toAddr(id.RemoteAddress), id.LocalPort})
+		return !n.admit(inboundFlow("udp", toAddr(id.RemoteAddress), id.LocalPort))
 	})
 	return n, toError(n.stack.CreateNIC(nic, n))
 }
 
 // configure applies a configuration, and resets the connections that it no longer permits.
 func (n *network) configure(next *config, sequence int64) error {
+	if !next.isValid() {
+		return errors.New("invalid configuration")
+	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if sequence < n.sequence {

@@ -18,10 +18,17 @@ const (
 	denialRetention  = 10 * time.Minute
 )
 
-// rule allows sources to open connections to ports of this node. An empty list matches nothing.
+// access lists the connections to allow.
+type access struct {
+	Pools             []netip.Prefix                // the ranges in which each address belongs to one node
+	Owners            map[netip.Prefix]netip.Prefix // from a known node's addresses and subnets to its first address
+	Inbound, Outbound []rule
+}
+
+// rule allows connections from or to remote addresses, by the server's port. An empty list matches nothing.
 type rule struct {
-	From  []netip.Prefix
-	Ports []portRange
+	Remotes, Except []netip.Prefix
+	Ports           []portRange
 }
 
 type portRange struct {
@@ -29,19 +36,35 @@ type portRange struct {
 	First, Last uint16
 }
 
-// flow is an attempt to reach a port of this node. The port of ICMP is 0.
+// flow is an attempt to reach a port of this node or, if it is outbound, of the remote host. The port of ICMP is 0.
 type flow struct {
 	Protocol string     `json:"protocol"`
-	From     netip.Addr `json:"from"`
+	Remote   netip.Addr `json:"remote"`
 	Port     uint16     `json:"port"`
+	Outbound bool       `json:"outbound"`
+}
+
+func inboundFlow(protocol string, client netip.Addr, port uint16) flow {
+	return flow{protocol, client, port, false}
+}
+
+func outboundFlow(protocol string, server netip.AddrPort) flow {
+	return flow{protocol, server.Addr(), server.Port(), true}
 }
 
 func (c *config) allows(f flow) bool {
 	hasPort := func(r portRange) bool { return r.Protocol == f.Protocol && r.First <= f.Port && f.Port <= r.Last }
-	hasSource := func(p netip.Prefix) bool { return p.Contains(f.From) }
-	return slices.ContainsFunc(c.Rules, func(r rule) bool {
-		return slices.ContainsFunc(r.Ports, hasPort) && slices.ContainsFunc(r.From, hasSource)
+	rules := c.Access.Inbound
+	if f.Outbound {
+		rules = c.Access.Outbound
+	}
+	return slices.ContainsFunc(rules, func(r rule) bool {
+		return slices.ContainsFunc(r.Ports, hasPort) && covers(r.Remotes, f.Remote) && !covers(r.Except, f.Remote)
 	})
+}
+
+func covers(prefixes []netip.Prefix, address netip.Addr) bool {
+	return slices.ContainsFunc(prefixes, func(p netip.Prefix) bool { return p.Contains(address) })
 }
 
 // admit checks a flow against the access policy, and records a denial.
@@ -80,7 +103,7 @@ func (n *network) accepts(packet []byte) bool {
 	case offset+len(payload) > maxICMPBytes || offset+len(payload) < header.ICMPv4MinimumSize:
 		return false
 	case offset > 0 || isV4 && v4.Type() == header.ICMPv4Echo || isV6 && v6.Type() == header.ICMPv6EchoRequest:
-		return n.admit(flow{"icmp", from, 0})
+		return n.admit(inboundFlow("icmp", from, 0))
 	case isV4:
 		return v4.Type() == header.ICMPv4DstUnreachable && v4.Code() == header.ICMPv4FragmentationNeeded && v4.MTU() >= minMTU
 	default:

@@ -9,19 +9,23 @@ import (
 )
 
 func TestRuleMatchesSourceProtocolAndPort(t *testing.T) {
-	c := config{Rules: []rule{
-		{From: []netip.Prefix{netip.MustParsePrefix("10.0.0.0/24")}, Ports: []portRange{{"tcp", 80, 81}}},
-		{From: []netip.Prefix{netip.MustParsePrefix("0.0.0.0/0")}},
+	c := config{Access: access{Inbound: []rule{
+		{Remotes: prefixes("10.0.0.0/24"), Ports: []portRange{{"tcp", 80, 81}}},
+		{Remotes: prefixes("0.0.0.0/0")},
 		{Ports: []portRange{{"tcp", 0, 65535}}},
-	}}
+	}, Outbound: []rule{{prefixes("0.0.0.0/0"), prefixes("10.0.0.0/24"), []portRange{{"tcp", 443, 443}}}}}}
 	inside, outside := netip.MustParseAddr("10.0.0.9"), netip.MustParseAddr("10.0.1.9")
 	for f, want := range map[flow]bool{
-		{"tcp", inside, 80}:  true,
-		{"tcp", inside, 81}:  true,
-		{"tcp", inside, 79}:  false,
-		{"tcp", inside, 82}:  false,
-		{"udp", inside, 80}:  false,
-		{"tcp", outside, 80}: false,
+		inboundFlow("tcp", inside, 80):                        true,
+		inboundFlow("tcp", inside, 81):                        true,
+		inboundFlow("tcp", inside, 79):                        false,
+		inboundFlow("tcp", inside, 82):                        false,
+		inboundFlow("udp", inside, 80):                        false,
+		inboundFlow("tcp", outside, 80):                       false,
+		inboundFlow("tcp", outside, 443):                      false,
+		outboundFlow("tcp", netip.AddrPortFrom(outside, 443)): true,
+		outboundFlow("tcp", netip.AddrPortFrom(inside, 443)):  false,
+		outboundFlow("tcp", netip.AddrPortFrom(inside, 80)):   false,
 	} {
 		if got := c.allows(f); got != want {
 			t.Errorf("allows(%v) = %v", f, got)
@@ -30,7 +34,7 @@ func TestRuleMatchesSourceProtocolAndPort(t *testing.T) {
 }
 
 func TestUDPRepliesPassUntilTheFlowExpires(t *testing.T) {
-	flows := newFlowTable(func(netip.Addr) bool { return false })
+	flows := newFlowTable(4000, func(f flow) bool { return f.Outbound }, newTestNetwork(t).config.Load)
 	server, now := netip.MustParseAddrPort("10.0.0.9:53"), time.Now()
 	if flows.pass(server, true, now) {
 		t.Error("an unsolicited datagram passed")
@@ -48,7 +52,7 @@ func TestUDPRepliesPassUntilTheFlowExpires(t *testing.T) {
 
 func TestSendingDoesNotReopenARevokedUDPFlow(t *testing.T) {
 	allowed := true
-	flows := newFlowTable(func(netip.Addr) bool { return allowed })
+	flows := newFlowTable(53, func(f flow) bool { return allowed || f.Outbound }, newTestNetwork(t).config.Load)
 	client, now := netip.MustParseAddrPort("10.0.0.9:4000"), time.Now()
 	if !flows.pass(client, true, now) {
 		t.Fatal("an allowed datagram was dropped")
@@ -63,7 +67,7 @@ func TestSendingDoesNotReopenARevokedUDPFlow(t *testing.T) {
 
 func TestOnlyAllowedPingsAndPathMTUsReachTheStack(t *testing.T) {
 	var n network
-	n.config.Store(&config{Rules: []rule{{[]netip.Prefix{netip.MustParsePrefix("10.0.0.1/32")}, []portRange{{"icmp", 0, 0}}}}})
+	n.config.Store(&config{Access: access{Inbound: []rule{{prefixes("10.0.0.1/32"), nil, []portRange{{"icmp", 0, 0}}}}}})
 	for _, test := range []struct {
 		source string
 		kind   header.ICMPv4Type
@@ -86,5 +90,21 @@ func TestOnlyAllowedPingsAndPathMTUsReachTheStack(t *testing.T) {
 		if n.accepts(ip) != test.want {
 			t.Errorf("wrong verdict for %+v", test)
 		}
+	}
+}
+
+func prefixes(text string) []netip.Prefix { return []netip.Prefix{netip.MustParsePrefix(text)} }
+
+func TestUDPFloodDisplacesOnlyItsOwnFlows(t *testing.T) {
+	flows := newFlowTable(53, func(f flow) bool { return !f.Outbound }, newTestNetwork(t).config.Load)
+	admin, now := netip.MustParseAddrPort("10.0.0.9:4000"), time.Now()
+	flows.pass(admin, true, now)
+	guest := netip.MustParseAddr("192.168.0.0")
+	for range 2 * maxFlowsPerSocket {
+		guest = guest.Next()
+		flows.pass(netip.AddrPortFrom(guest, 1), true, now)
+	}
+	if !flows.pass(admin, false, now) || flows.size != maxFlowsPerSocket {
+		t.Errorf("the reply was dropped, or the table has grown: %d flows", flows.size)
 	}
 }

@@ -19,11 +19,9 @@ import (
 )
 
 const (
-	// backlog limits the incomplete handshakes of a source, and the connections of a port that await "accept".
-	backlog = 1024
-
 	// orphanTimeout is how long a connection may stall after the JVM has closed it.
 	orphanTimeout = time.Minute
+	maxOrphanAge  = time.Hour
 
 	minReadBytes = 2 << 10
 	maxReadBytes = 64 << 10
@@ -34,20 +32,27 @@ type stream struct {
 	*gonet.TCPConn
 	endpoint      tcpip.Endpoint
 	local, remote netip.AddrPort
-	inbound       bool
+	flow          flow
 	opened        time.Time
+	receive, send *socketBuffer
+}
+
+func (n *network) newStream(events *waiter.Queue, endpoint tcpip.Endpoint, remote netip.AddrPort, h holder, opened time.Time) *stream {
+	id := endpoint.Info().(*stack.TransportEndpointInfo).ID
+	local := netip.AddrPortFrom(toAddr(id.LocalAddress), id.LocalPort)
+	receive, send := n.budget.newBuffers(endpoint, h)
+	return &stream{gonet.NewTCPConn(events, endpoint), endpoint, local, remote, h.flow, opened, receive, send}
 }
 
 func (c *config) permits(s *stream) bool {
-	return slices.Contains(c.Addresses, s.local.Addr()) &&
-		(!s.inbound || c.allows(flow{"tcp", s.remote.Addr(), s.local.Port()}))
+	return slices.Contains(c.Addresses, s.local.Addr()) && c.allows(s.flow)
 }
 
 // reconcileStreams opens and closes listeners, and resets forbidden connections. The caller holds n.mu.
 func (n *network) reconcileStreams(next *config) {
 	for _, port := range next.Listeners {
 		if n.backlogs[port] == nil {
-			n.backlogs[port] = make(chan *stream, backlog)
+			n.backlogs[port] = make(chan *stream, n.budget.connections.capacity)
 		}
 	}
 	for port, waiting := range n.backlogs {
@@ -56,6 +61,7 @@ func (n *network) reconcileStreams(next *config) {
 			close(waiting)
 			for s := range waiting {
 				n.reset(s)
+				n.release(s)
 			}
 		}
 	}
@@ -84,14 +90,11 @@ func (n *network) resetOne(port uint16, remote netip.AddrPort) {
 	}
 }
 
-// countHandshakes changes the number of a source's incomplete handshakes, and returns it.
-func (n *network) countHandshakes(source netip.Addr, change int) int {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.handshakes[source] += change; n.handshakes[source] == 0 {
-		delete(n.handshakes, source)
-	}
-	return n.handshakes[source]
+// release returns the memory of a closed connection to the budget.
+func (n *network) release(s *stream) {
+	s.receive.release()
+	s.send.release()
+	n.budget.connections.release(s.send.holder, 1)
 }
 
 func (n *network) backlogOf(port uint16) chan *stream {
@@ -100,36 +103,38 @@ func (n *network) backlogOf(port uint16) chan *stream {
 	return n.backlogs[port]
 }
 
-// onSYN completes an inbound handshake if the policy allows it and the port has a listener.
+// onSYN completes an inbound handshake if the policy allows it and the port has a listener. A caller that has used its
+// share gets no response, so that it retries as it would with a full backlog.
 func (n *network) onSYN(request *tcp.ForwarderRequest) {
 	id, opened := request.ID(), time.Now()
-	local := netip.AddrPortFrom(toAddr(id.LocalAddress), id.LocalPort)
 	remote := netip.AddrPortFrom(toAddr(id.RemoteAddress), id.RemotePort)
-	if !n.admit(flow{"tcp", remote.Addr(), local.Port()}) {
+	h := n.config.Load().holderOf(inboundFlow("tcp", remote.Addr(), id.LocalPort))
+	if !n.admit(h.flow) {
 		request.Complete(false)
 		return
 	}
-	incomplete := n.countHandshakes(remote.Addr(), 1)
-	defer n.countHandshakes(remote.Addr(), -1)
-	if waiting := n.backlogOf(local.Port()); waiting == nil || len(waiting) == backlog || incomplete > backlog {
-		request.Complete(waiting == nil)
+	if isClosed := n.backlogOf(id.LocalPort) == nil; isClosed || !n.budget.connections.acquire(h, 1) {
+		request.Complete(isClosed)
 		return
 	}
 	var events waiter.Queue
 	endpoint, err := request.CreateEndpoint(&events)
 	request.Complete(false)
 	if err != nil {
+		n.budget.connections.release(h, 1)
 		return
 	}
-	s := &stream{gonet.NewTCPConn(&events, endpoint), endpoint, local, remote, true, opened}
+	s := n.newStream(&events, endpoint, remote, h, opened)
 
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if waiting := n.backlogs[local.Port()]; len(waiting) < cap(waiting) && n.config.Load().permits(s) {
+	if waiting := n.backlogs[id.LocalPort]; waiting != nil && n.config.Load().permits(s) {
 		n.streams[s] = struct{}{}
+		// This cannot block, because a backlog has room for all connections of the budget.
 		waiting <- s
 	} else {
 		n.reset(s)
+		n.release(s)
 	}
 }
 
@@ -147,35 +152,50 @@ func (n *network) accept(c client, port uint16) error {
 	return nil
 }
 
-// connect opens a connection and pipes it. It gives up when the client disconnects.
+// connect opens a connection and pipes it.
 func (n *network) connect(c client, remote netip.AddrPort) error {
+	h, opened := n.config.Load().holderOf(outboundFlow("tcp", remote)), time.Now()
+	if !n.admit(h.flow) {
+		return errors.New("denied by the access policy")
+	}
+	if !n.budget.connections.acquire(h, 1) {
+		return errors.New("too many connections; close some, or raise " + budgetVariable)
+	}
 	var events waiter.Queue
-	endpoint, err := n.stack.NewEndpoint(tcp.ProtocolNumber, familyOf(remote.Addr()), &events)
+	endpoint, err := n.dial(c, &events, remote)
 	if err != nil {
-		return toError(err)
+		n.budget.connections.release(h, 1)
+		return err
 	}
-	defer endpoint.Close()
-	entry, completed := waiter.NewChannelEntry(waiter.WritableEvents)
-	events.EventRegister(&entry)
-	err = endpoint.Connect(tcpip.FullAddress{Addr: fromAddr(remote.Addr()), Port: remote.Port()})
-	if _, isPending := err.(*tcpip.ErrConnectStarted); isPending {
-		if !c.await(completed) {
-			return net.ErrClosed
-		}
-		err = endpoint.LastError()
-	}
-	events.EventUnregister(&entry)
-	if err != nil {
-		return toError(err)
-	}
-	bound, _ := endpoint.GetLocalAddress()
-	local := netip.AddrPortFrom(toAddr(bound.Addr), bound.Port)
-	s := &stream{gonet.NewTCPConn(&events, endpoint), endpoint, local, remote, false, time.Now()}
+	s := n.newStream(&events, endpoint, remote, h, opened)
 	n.mu.Lock()
 	n.streams[s] = struct{}{}
+	// The policy may have changed during the handshake.
+	if !n.config.Load().permits(s) {
+		n.reset(s)
+	}
 	n.mu.Unlock()
 	n.pipe(c, s)
 	return nil
+}
+
+// dial performs an outbound handshake. It gives up when the client disconnects.
+func (n *network) dial(c client, events *waiter.Queue, remote netip.AddrPort) (tcpip.Endpoint, error) {
+	endpoint, err := n.stack.NewEndpoint(tcp.ProtocolNumber, familyOf(remote.Addr()), events)
+	if err != nil {
+		return nil, toError(err)
+	}
+	entry, completed := waiter.NewChannelEntry(waiter.WritableEvents)
+	events.EventRegister(&entry)
+	defer events.EventUnregister(&entry)
+	err = endpoint.Connect(tcpip.FullAddress{Addr: fromAddr(remote.Addr()), Port: remote.Port()})
+	if _, isPending := err.(*tcpip.ErrConnectStarted); isPending && c.await(completed) {
+		err = endpoint.LastError()
+	}
+	if err != nil {
+		endpoint.Close()
+	}
+	return endpoint, toError(err)
 }
 
 // await waits for an event while the client waits for its status. It returns false if the client disconnects first.
@@ -222,9 +242,25 @@ func (n *network) pipe(c client, s *stream) {
 	timeout := tcpip.TCPUserTimeoutOption(orphanTimeout)
 	s.endpoint.SetSockOpt(&timeout)
 	s.Close()
+	c.Close()
 	n.mu.Lock()
-	defer n.mu.Unlock()
 	delete(n.streams, s)
+	n.mu.Unlock()
+	s.awaitClosed()
+	n.release(s)
+}
+
+// awaitClosed waits while a closed connection still occupies memory. The stack sends no event for TIME-WAIT.
+func (s *stream) awaitClosed() {
+	closed := []tcp.EndpointState{tcp.StateTimeWait, tcp.StateClose, tcp.StateError}
+	deadline := time.Now().Add(maxOrphanAge)
+	for delay := time.Millisecond; !slices.Contains(closed, tcp.EndpointState(s.endpoint.State())); delay = min(2*delay, time.Second) {
+		if time.Now().After(deadline) {
+			s.endpoint.Abort()
+			return
+		}
+		time.Sleep(delay)
+	}
 }
 
 func (s *stream) copyTo(c client) error {
@@ -236,23 +272,29 @@ func (s *stream) copyTo(c client) error {
 			return c.send(nil)
 		}
 		if err == nil {
+			s.receive.transferred(size)
 			err = c.send(buffer[:size])
 		}
 		if err != nil {
 			return err
 		}
-		if size == len(buffer) && size < maxReadBytes {
+		if size == len(buffer) && size < s.receive.copyBytes() {
 			buffer = make([]byte, 2*size)
 		}
 	}
 }
 
+// copyFrom reads each frame in parts, so that a stalled connection holds little more than its send buffer.
 func (s *stream) copyFrom(c client) (err error) {
-	for frame := []byte(nil); err == nil; {
-		if frame, err = c.receive(frame); len(frame) > 0 {
-			err = s.writeFor(c, frame)
-		} else if err == nil {
-			err = s.CloseWrite()
+	for part, remaining := []byte(nil), 0; err == nil; {
+		if remaining == 0 {
+			if remaining, err = c.receiveLength(); err == nil && remaining == 0 {
+				err = s.CloseWrite()
+			}
+		} else if part, err = c.receiveBytes(part, min(remaining, s.send.copyBytes())); err == nil {
+			remaining -= len(part)
+			s.send.transferred(len(part))
+			err = s.writeFor(c, part)
 		}
 	}
 	return err
@@ -278,6 +320,12 @@ func (s *stream) writeFor(c client, data []byte) error {
 			}()
 		}
 	}
+}
+
+// hasUnacknowledgedFIN returns whether an endpoint may hold unsent data although it reports being writable.
+func hasUnacknowledgedFIN(endpoint tcpip.Endpoint) bool {
+	state := tcp.EndpointState(endpoint.State())
+	return state == tcp.StateFinWait1 || state == tcp.StateClosing || state == tcp.StateLastAck
 }
 
 // drain waits until all connections are closed and their data is acknowledged. A kernel does this after a process exits.

@@ -53,7 +53,10 @@ func (n *network) uapi(c client, slot int) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := n.tunnels[slot].Load()
+	var t *tunnel
+	if isSlot(slot) {
+		t = n.tunnels[slot].Load()
+	}
 	if t == nil {
 		return nil, errors.New("the interface does not exist")
 	}

@@ -21,11 +21,14 @@ const (
 	udpBufferBytes    = 1 << 20
 )
 
-// flowTable remembers which end has started each exchange of a UDP socket. The policy applies to inbound ones.
+// flowTable remembers which end has started each exchange of a UDP socket, which decides the rules that apply.
 type flowTable struct {
-	admit func(remote netip.Addr) bool
-	mu    sync.Mutex
-	flows *simplelru.LRU[netip.AddrPort, flowState]
+	port   uint16
+	admit  func(flow) bool
+	config func() *config
+	mu     sync.Mutex
+	size   int
+	flows  map[netip.Addr]*simplelru.LRU[netip.AddrPort, flowState] // by overlay address; all others are under the zero address
 }
 
 type flowState struct {
@@ -33,24 +36,59 @@ type flowState struct {
 	lastUsed time.Time
 }
 
-func newFlowTable(admit func(netip.Addr) bool) *flowTable {
-	flows, _ := simplelru.NewLRU[netip.AddrPort, flowState](maxFlowsPerSocket, nil)
-	return &flowTable{admit: admit, flows: flows}
+func newFlowTable(port uint16, admit func(flow) bool, config func() *config) *flowTable {
+	return &flowTable{port: port, admit: admit, config: config, flows: map[netip.Addr]*simplelru.LRU[netip.AddrPort, flowState]{}}
 }
 
 // pass records a datagram from or to a remote endpoint, and returns whether it is allowed.
 func (t *flowTable) pass(remote netip.AddrPort, inbound bool, now time.Time) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	state, isKnown := t.flows.Peek(remote)
-	if isKnown = isKnown && now.Sub(state.lastUsed) < flowTimeout; isKnown {
+	var group netip.Addr
+	if covers(t.config().Access.Pools, remote.Addr()) {
+		group = remote.Addr()
+	}
+	var state flowState
+	if flows := t.flows[group]; flows != nil {
+		state, _ = flows.Peek(remote)
+	}
+	isKnown := now.Sub(state.lastUsed) < flowTimeout
+	if isKnown {
 		inbound = state.inbound
 	}
-	allowed := !inbound || t.admit(remote.Addr())
+	f := outboundFlow("udp", remote)
+	if inbound {
+		f = inboundFlow("udp", remote.Addr(), t.port)
+	}
+	allowed := t.admit(f)
 	if allowed || isKnown {
-		t.flows.Add(remote, flowState{inbound, now})
+		t.record(group, remote, flowState{inbound, now})
 	}
 	return allowed
+}
+
+// record stores a flow. A full table evicts from a group of at least average size, so a flood displaces its own flows.
+func (t *flowTable) record(group netip.Addr, remote netip.AddrPort, state flowState) {
+	if t.flows[group] == nil {
+		t.flows[group], _ = simplelru.NewLRU[netip.AddrPort, flowState](maxFlowsPerSocket+1, nil)
+	}
+	if !t.flows[group].Contains(remote) {
+		t.size++
+	}
+	t.flows[group].Add(remote, state)
+	if t.size <= maxFlowsPerSocket {
+		return
+	}
+	for other := range t.flows {
+		if t.flows[group].Len() >= t.size/len(t.flows) {
+			break
+		}
+		group = other
+	}
+	t.size--
+	if t.flows[group].RemoveOldest(); t.flows[group].Len() == 0 {
+		delete(t.flows, group)
+	}
 }
 
 // serveUDP binds a port in both families. Each further frame is a remote endpoint and a datagram.
@@ -61,7 +99,7 @@ func (n *network) serveUDP(c client, port uint16) error {
 	}
 	defer n.unbindUDP(port, socket)
 	c.respond(nil, nil)
-	flows := newFlowTable(func(remote netip.Addr) bool { return n.admit(flow{"udp", remote, port}) })
+	flows := newFlowTable(port, n.admit, n.config.Load)
 	go func() {
 		frame := make([]byte, endpointBytes+maxDatagramBytes)
 		for {

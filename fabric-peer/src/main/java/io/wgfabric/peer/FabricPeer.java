@@ -145,16 +145,17 @@ public final class FabricPeer implements Closeable {
      *
      * @throws UnknownHostException if {@link #resolve} fails
      * @throws java.net.ConnectException if nothing listens on the port
-     * @throws java.net.NoRouteToHostException if the address is outside the overlay, or the tunnel is down
-     * @throws java.net.SocketTimeoutException after 30 s, if the node is offline or the access policy denies the connection
+     * @throws java.net.NoRouteToHostException if the access policy denies the connection, the address is outside the
+     *     overlay, or the tunnel is down
+     * @throws java.net.SocketTimeoutException after 30 s, if the node is offline
      */
     public Socket connect(String host, int port) throws IOException {
         return socketFactory.createSocket(host, port);
     }
 
     /**
-     * Listens on a TCP port of all overlay addresses. The access policy decides who can connect. Up to 1,024 connections
-     * can wait to be accepted.
+     * Listens on a TCP port of all overlay addresses. The access policy decides who can connect. By default, one caller can have
+     * 2,304 connections to it, including those that wait to be accepted.
      *
      * @param port any port except 7, also below 1024; or 0 for a free one
      * @throws java.net.BindException if this peer already uses the port
@@ -165,7 +166,7 @@ public final class FabricPeer implements Closeable {
 
     /**
      * Forwards a TCP port of the overlay to a server on the host's network until this peer is closed. Use it for servers
-     * that take no socket factory, such as Tomcat, Jetty and Netty. The server sees local connections and no {@link Caller},
+     * that take no socket factory, such as Tomcat, Jetty and Netty. The server sees local connections and no {@link RemoteNode},
      * so restrict the port with the access policy. Each connection takes two threads.
      *
      * @param port as for {@link #listen}
@@ -200,10 +201,23 @@ public final class FabricPeer implements Closeable {
      * @param socket an open socket that this peer has accepted, or a TLS socket on top of one
      * @return empty for any other socket, a host behind a subnet router, or a node that has since been quarantined or removed
      */
-    public Optional<Caller> caller(Socket socket) {
-        return node.sockets()
-                .inboundConnection(socket)
-                .flatMap(connection -> caller(connection.remote().getAddress(), connection.opened()));
+    public Optional<RemoteNode> caller(Socket socket) {
+        return identify(socket, true);
+    }
+
+    /**
+     * Returns the node to which this peer has opened a connection. Check it before you send a secret, because a node may
+     * have chosen its own name. Otherwise like {@link #caller(Socket)}.
+     *
+     * <pre>{@code
+     * Socket socket = peer.connect("db-1", 5432);
+     * peer.destination(socket).filter(node -> node.tags().contains("db")).orElseThrow();
+     * }</pre>
+     *
+     * @param socket an open socket that this peer has connected, or a TLS socket on top of one
+     */
+    public Optional<RemoteNode> destination(Socket socket) {
+        return identify(socket, false);
     }
 
     /**
@@ -212,13 +226,19 @@ public final class FabricPeer implements Closeable {
      *
      * @param socket the socket that has received the packet; the result is empty unless it belongs to this peer
      */
-    public Optional<Caller> caller(DatagramSocket socket, DatagramPacket packet) {
-        return node.sockets().owns(socket) ? caller(packet.getAddress(), Instant.now()) : Optional.empty();
+    public Optional<RemoteNode> caller(DatagramSocket socket, DatagramPacket packet) {
+        return node.sockets().owns(socket) ? identify(packet.getAddress(), Instant.now()) : Optional.empty();
     }
 
-    private Optional<Caller> caller(InetAddress source, Instant since) {
-        return node.caller(source, since)
-                .map(found -> new Caller(found.id(), found.name(), found.nameApproved(), Set.copyOf(found.tags())));
+    private Optional<RemoteNode> identify(Socket socket, boolean inbound) {
+        return node.sockets()
+                .connection(socket, inbound)
+                .flatMap(connection -> identify(connection.remote().getAddress(), connection.opened()));
+    }
+
+    private Optional<RemoteNode> identify(InetAddress remote, Instant since) {
+        return node.caller(remote, since)
+                .map(found -> new RemoteNode(found.id(), found.name(), found.nameApproved(), Set.copyOf(found.tags())));
     }
 
     /**

@@ -8,8 +8,8 @@ import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.NodeSummary;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.peer.Caller;
 import io.wgfabric.peer.FabricPeer;
+import io.wgfabric.peer.RemoteNode;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
@@ -22,14 +22,14 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 final class CallerTest extends ClusterTestBase {
-    private static Optional<Caller> caller(FabricPeer peer, boolean nameApproved, String... tags) {
-        return Optional.of(new Caller(peer.id(), peer.name(), nameApproved, Set.of(tags)));
+    private static Optional<RemoteNode> caller(FabricPeer peer, boolean nameApproved, String... tags) {
+        return Optional.of(new RemoteNode(peer.id(), peer.name(), nameApproved, Set.of(tags)));
     }
 
     @Test
     void identifiesTcpTlsAndUdpCallersOnItsOwnSocketsOnly() throws Exception {
         FabricPeer web = fabric.addPeer("web", "eu", "web");
-        Optional<Caller> expected = caller(web, true, "eu", "web");
+        Optional<RemoteNode> expected = caller(web, true, "eu", "web");
         ServerSocket listener = db.listen(80);
         DatagramSocket udp = db.datagramSocket(80);
         for (InetAddress address : db.addresses()) {
@@ -49,6 +49,19 @@ final class CallerTest extends ClusterTestBase {
                 assertEquals(Optional.empty(), db.caller(hostTcp));
             }
         }
+    }
+
+    @Test
+    void identifiesTheDestinationOfItsOwnConnectionsOnly() throws Exception {
+        FabricPeer web = fabric.addPeer("web", "web");
+        fabric.setPolicy("rules: [{from: ['tag:web'], to: ['tag:db']}]");
+        Connection connection = Connection.between(web, db);
+
+        assertEquals(caller(db, true, "db"), web.destination(connection.client()));
+        assertEquals(
+                caller(db, true, "db"), web.destination(connection.withTls().client()));
+        assertEquals(Optional.empty(), db.destination(connection.client()));
+        assertEquals(Optional.empty(), db.destination(connection.server()));
     }
 
     private static Socket withAddressesOf(Socket original) {
@@ -113,7 +126,7 @@ final class CallerTest extends ClusterTestBase {
         DatagramSocket socket = spoke.datagramSocket(0);
         assertEquals(Optional.empty(), spoke.caller(socket, packetFrom(foreign)));
         assertEquals(
-                Optional.of(new Caller(own.id(), own.name(), false, Set.of("tenant:acme"))),
+                Optional.of(new RemoteNode(own.id(), own.name(), false, Set.of("tenant:acme"))),
                 spoke.caller(socket, packetFrom(own)));
     }
 

@@ -118,8 +118,10 @@ class EmbeddingApiTest {
         List<FilterRule> filter =
                 Objects.requireNonNull(Objects.requireNonNull(netmap.spoke()).filter());
         assertEquals(
-                List.of(tenantAddresses),
-                filter.stream().map(rule -> Set.copyOf(rule.from())).toList());
+                List.of(tenantAddresses, tenantAddresses),
+                filter.stream()
+                        .map(rule -> Set.copyOf(Objects.requireNonNullElse(rule.to(), rule.from())))
+                        .toList());
         assertEquals(2, fabric.tenant("acme").nodes().size());
         assertInstanceOf(CommandOutcome.Rejected.class, submit(new Command.SetMeshSettings(MeshSettings.DEFAULT)));
     }

@@ -2,6 +2,7 @@ package io.wgfabric.test;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.EmbeddedFabric;
@@ -9,9 +10,8 @@ import io.wgfabric.peer.FabricPeer;
 import java.io.IOException;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
-import java.net.InetSocketAddress;
+import java.net.NoRouteToHostException;
 import java.net.SocketException;
-import java.net.SocketTimeoutException;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.net.UnknownHostException;
@@ -37,11 +37,9 @@ final class TestFabricTest {
             String policy = "rules: [{from: ['tag:web'], to: ['tag:db']}]";
             fabric.setPolicy(policy);
             assertThrows(SocketException.class, forbidden::assertWorks);
-            assertThrows(
-                    SocketTimeoutException.class,
-                    () -> db.socketFactory()
-                            .createSocket()
-                            .connect(InetSocketAddress.createUnresolved("web-1", 80), 200));
+            String denial = assertThrows(NoRouteToHostException.class, () -> db.connect("web-1", 80))
+                    .toString();
+            assertTrue(denial.contains("denied by the access policy"), denial);
             // This changes no peer's configuration.
             fabric.setPolicy(policy);
             Connection.assertConnects(web, db);

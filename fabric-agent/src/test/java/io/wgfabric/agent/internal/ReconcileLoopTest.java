@@ -77,6 +77,7 @@ class ReconcileLoopTest {
     private final List<String> effects = new ArrayList<>();
     private Duration elapsed = Duration.ZERO;
     private @Nullable Step failing;
+    private boolean tearDownFails;
     private @Nullable List<AccessRule> rules;
     private @Nullable List<AccessRule> enforcedRules;
     private int revision = 1;
@@ -228,6 +229,20 @@ class ReconcileLoopTest {
         converge();
         assertEquals(Set.of(unchanged, members.get(2).keys().main()), peerKeys());
         assertNull(agent.state().reconcileError());
+    }
+
+    @Test
+    void reportsInterfacesThatCannotBeDeleted() throws IOException, InterruptedException {
+        converge();
+        rules = List.of();
+        publish();
+        failing = Step.PACKET_FILTER;
+        tearDownFails = true;
+
+        runPass();
+
+        assertTrue(effects.contains("tear down") && wireGuard.read().main().exists());
+        assertEquals("injected failure", agent.state().reconcileError());
     }
 
     @Test
@@ -428,6 +443,9 @@ class ReconcileLoopTest {
         @Override
         public void tearDown() {
             effects.add("tear down");
+            if (tearDownFails) {
+                throw new NetworkConfigException("cannot run ip");
+            }
             wireGuard.tearDown();
         }
 

@@ -29,7 +29,8 @@ public enum MessageCode {
             + " token create --name' instead); check each node with 'fabric node show', then remove it or run:"
             + " fabric node approve %s"),
     HINT_IMPORT_UNDER_OTHER_NAME("import the device under another name, then use 'fabric node rename'"),
-    NAME_PROTECTED("the name %s is protected because the cluster's configuration refers to it; %s"),
+    NAME_PROTECTED(
+            "the name %s is protected because an operator has assigned it or the cluster's configuration refers to it; %s"),
     HINT_ASK_FOR_NAMED_TOKEN(
             "choose another name, or ask for a token for this one: fabric token create --role %s --name %s"),
 
@@ -179,7 +180,8 @@ public enum MessageCode {
     NODE_JOINED("name %s, role %s, addresses %s%s%s"),
     SUFFIX_PENDING_APPROVAL(", pending approval"),
     JOINED("joined"),
-    PENDING_WITH_PROTECTED_NAME("pending approval; a policy, reservation or DNS record refers to its name"),
+    PENDING_WITH_PROTECTED_NAME(
+            "pending approval; an earlier node had its name, or a policy, reservation or DNS record refers to it"),
     PENDING("pending approval"),
     JOIN_NEEDS_TOKEN("a join token is required; create one with 'fabric token create'"),
     JOIN_TOKEN_MISMATCH("the token in the request differs from the token used to authenticate"),

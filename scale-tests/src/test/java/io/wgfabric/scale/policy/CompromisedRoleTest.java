@@ -182,11 +182,12 @@ final class CompromisedRoleTest extends NamespaceTestBase {
 
         attacker.kill();
         await(
-                "the attacker to accept connections",
-                () -> attacker.run("nft", "flush", "ruleset").ok() && connects(web, attacker));
+                "the attacker to have no filter",
+                () -> attacker.host().sh("nft flush ruleset; nft list ruleset").isBlank());
 
         assertTrue(attacker.reaches(db.v4()));
         assertFalse(connects(attacker, db));
+        assertFalse(connects(web, attacker));
         assertTrue(connects(web, db));
     }
 

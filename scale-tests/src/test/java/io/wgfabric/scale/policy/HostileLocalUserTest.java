@@ -37,12 +37,14 @@ final class HostileLocalUserTest extends NamespaceTestBase {
 
     HostileLocalUserTest() {
         super(1);
+        // Otherwise, the sender would enforce the policy in place of db.
+        ignorePolicy(web);
     }
 
-    private void holdPorts(int first, int last) {
+    private Process holdPorts(int first, int last) {
         Path log = db.host().disk().resolve("hold-" + first);
         // Each process stays below the usual limit of 1,024 open files.
-        db.host()
+        Process holder = db.host()
                 .spawn(
                         Map.of(),
                         log,
@@ -56,6 +58,7 @@ final class HostileLocalUserTest extends NamespaceTestBase {
                                 Integer.toString(first),
                                 Integer.toString(last)));
         await("the user to hold the ports", () -> TestFileUtils.read(log, 0).contains("holding"));
+        return holder;
     }
 
     private boolean connects(NodeDriver from) {
@@ -63,13 +66,12 @@ final class HostileLocalUserTest extends NamespaceTestBase {
     }
 
     /** The laptop's agent is stopped first, as a thief would do, so that it keeps its tunnel. */
-    private void assertRevocationsTakeEffect(String name) {
-        NodeDriver laptop = addPeer(name);
+    private void assertRevocationsTakeEffect(NodeDriver laptop) {
         await("the laptop to connect", () -> connects(laptop) && laptop.isDirect(db));
         laptop.kill();
         assertTrue(connects(laptop));
 
-        cluster.runCliJson("node", "remove", name, "--keep-token");
+        cluster.runCliJson("node", "remove", laptop.name(), "--keep-token");
         assertFalse(connects(laptop));
         assertTrue(connects(web));
 
@@ -85,10 +87,15 @@ final class HostileLocalUserTest extends NamespaceTestBase {
     @Order(1)
     @Test
     void holdingTheAgentsPortsBlocksNothing() {
+        NodeDriver laptop = addPeer("laptop-1");
+        laptop.host().awaitPing(db.v4());
         for (int first = 61_000; first < 65_000; first += 800) {
             holdPorts(first, first + 799);
         }
-        assertRevocationsTakeEffect("laptop-1");
+        // For as long as this node is a member, db needs another port.
+        addPeer("newcomer");
+
+        assertRevocationsTakeEffect(laptop);
         assertEquals("", reconcileError());
     }
 
@@ -111,7 +118,7 @@ final class HostileLocalUserTest extends NamespaceTestBase {
         Path moved = Files.move(netmap, netmap.resolveSibling("moved"));
         // The agent writes through no links, so every update fails as on a full disk.
         Files.createSymbolicLink(netmap, moved);
-        assertRevocationsTakeEffect("laptop-2");
+        assertRevocationsTakeEffect(addPeer("laptop-2"));
         assertTrue(reconcileError().startsWith("cannot write"), reconcileError());
         assertTrue(cluster.manager().runCli("node", "list").contains("online,degraded"));
         assertEquals(1, cluster.runCliJson("status").required("degradedNodes").asInt());
@@ -132,6 +139,35 @@ final class HostileLocalUserTest extends NamespaceTestBase {
             db.unpause();
         }
         await("all nodes to confirm", () -> pendingNodes().isEmpty());
+    }
+
+    @Order(5)
+    @Test
+    void loopbackNeedsACredentialForMetrics() {
+        assertEquals(
+                "401",
+                cluster.manager()
+                        .host()
+                        .sh("env -i curl -sk -o /dev/null -w '%{http_code}' https://127.0.0.1:7443/metrics")
+                        .strip());
+    }
+
+    @Order(6)
+    @Test
+    void holdingTheMainPortKeepsTheTunnelDownAndIsReported() {
+        db.kill();
+        db.host().sh("ip link delete wgf0");
+        await("the port to be free", () -> db.host().sh("ss -Hlun sport 51820").isBlank());
+        Process holder = holdPorts(51_820, 51_820);
+        db.relaunch();
+
+        await("the agent to name the port", () -> db.tailOutput(5).toString().contains("51820"));
+        assertFalse(web.reaches(db.v4()));
+
+        holder.destroyForcibly().onExit().join();
+        db.kill();
+        db.restart();
+        web.host().awaitPing(db.v4());
     }
 
     private List<String> pendingNodes() {

@@ -120,7 +120,7 @@ final class OverlayIsolationTest extends MultiSiteTestBase {
         flows.open(peer.host(), peer.v4(), gateway.host(), gateway.host().address(), "tcp/7800");
         flows.request(open(peer, internet, PORTS));
 
-        String status = node(gateway).runCli("peer", "status");
+        String status = node(peer).runCli("peer", "status");
         assertTrue(status.contains("tcp/7800 from " + peer.v4() + " to " + office.v4()), status);
     }
 

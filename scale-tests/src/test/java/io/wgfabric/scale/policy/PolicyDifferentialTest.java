@@ -80,7 +80,23 @@ final class PolicyDifferentialTest {
             compare("hub-and-spoke with containers");
         }
 
-        private void compare(String name) {
+        /** The peer is the client of some flows and the server of others, so each end has to enforce the policy alone. */
+        @Order(4)
+        @Test
+        void agreesIfOneEndIgnoresThePolicy() {
+            removePolicy();
+            ignorePolicy(node(peer));
+            awaitConnectivity();
+            compare("hub-and-spoke with a compromised peer");
+
+            removePolicy();
+            change("mesh", "set", "--topology", "mesh");
+            awaitConnectivity();
+            // With this rule, the peer's replies to the phone look like allowed requests.
+            compare("mesh with a compromised peer", "{from: ['tag:peer'], to: ['node:phone']}");
+        }
+
+        private void compare(String name, String... fixedRules) {
             int connections = 0;
             int allowedConnections = 0;
             for (int round = 0; round < ROUNDS; round++) {
@@ -89,8 +105,9 @@ final class PolicyDifferentialTest {
                 Map<Flow, String> queries = openAll();
                 flows.request(allowed(queries, new HashMap<>()));
 
-                String[] rules = Stream.generate(this::randomRule)
-                        .limit(3 + random.nextInt(8))
+                String[] rules = Stream.concat(
+                                Stream.of(fixedRules),
+                                Stream.generate(this::randomRule).limit(3 + random.nextInt(8)))
                         .toArray(String[]::new);
                 System.out.println("-Dpolicy.seed=" + SEED + ", " + name + ": " + List.of(rules));
                 setPolicy(rules);

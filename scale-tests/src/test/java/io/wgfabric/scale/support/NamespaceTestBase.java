@@ -97,6 +97,23 @@ public abstract class NamespaceTestBase {
         return host;
     }
 
+    /** Restarts an agent so that its packet filter accepts whatever the access policy says, as on a compromised node. */
+    protected static void ignorePolicy(NodeDriver node) {
+        Path directory = node.host().disk().resolve("compromised");
+        node.host().sh("""
+    mkdir $1
+    echo "#!/bin/bash
+    exec $(command -v nft) \\"\\$@\\" < <(perl -pe 'BEGIN { \\$| = 1 } s/jump policy_[a-z]+/accept/g')" >$1/nft
+    chmod +x $1/nft
+    """, directory);
+        node.kill();
+        node.host().setWrapper(List.of("sh", "-c", "PATH=$0:$PATH exec \"$@\"", directory.toString()));
+        node.restart();
+        await(
+                node + " to ignore the policy",
+                () -> !node.host().sh("nft list ruleset").contains("jump policy_"));
+    }
+
     /** Allows TCP only to an HTTP proxy of the host's own. Requires tinyproxy. */
     protected final NamespaceTestHost behindProxy(NamespaceTestHost host) {
         NamespaceTestHost proxy = addHost("proxy-" + host);

@@ -190,6 +190,9 @@ final class UserspaceCliTest extends NamespaceTestBase {
         Path policy = Files.writeString(
                 manager.host().disk().resolve("policy.yaml"), "rules: [{from: ['*'], to: ['*'], ports: [tcp/8080]}]");
         manager.runCli("policy", "set", policy);
+        assertContains(viaProxy(manager.v4()), "denied by the access policy");
+        expect(0, "peer status", "tcp/80 from \\S+ to " + manager.v4());
+        ignorePolicy(manager);
         Address self = addressOf(laptop);
         await(
                 "the denial",

@@ -37,6 +37,8 @@ final class UserspacePolicyTest extends ThreePeerTestBase {
 
     UserspacePolicyTest() {
         peers.forEach(peer -> cluster.runCliJson("node", "tag", peer.name(), "+" + peer));
+        // The userspace peers must enforce the policy alone, as clients and as servers.
+        ignorePolicy(agent);
         awaitConnected(pairs);
     }
 
@@ -76,7 +78,7 @@ final class UserspacePolicyTest extends ThreePeerTestBase {
             }
             assertEquals("silent", request(agent, "tcp", address, 5432), "a port with a listener");
         }
-        assertEquals("silent", request(app2, "tcp", app1.v4(), 82));
+        assertEquals("unroutable", request(app2, "tcp", app1.v4(), 82));
         awaitResult("refused", app2, "tcp", app1.v4(), 81);
     }
 

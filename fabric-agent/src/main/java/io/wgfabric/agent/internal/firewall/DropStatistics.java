@@ -43,13 +43,24 @@ public final class DropStatistics {
                     "denied_" + family(v4),
                     "type " + address + " . " + address + " . inet_proto . inet_service;"
                             + " flags dynamic, timeout; timeout 10m; size " + MAX_DENIED + ";");
-            table.chain(DropReason.POLICY.chain())
-                    .add("ct direction original meta l4proto { tcp, udp } update @denied_" + family(v4) + " { "
-                            + header(v4) + " saddr . " + header(v4) + " daddr . meta l4proto . th dport }");
         }
+        recordDenied(table.chain(DropReason.POLICY.chain()));
         for (DropReason reason : DropReason.values()) {
             table.declare("counter", reason.chain(), "packets 0 bytes 0;");
             table.chain(reason.chain()).add("counter name " + reason.chain() + " drop");
+        }
+    }
+
+    /** Ends a chain with rules that count a denied packet, and respond with an ICMP error. */
+    static void addRejection(NftablesTable.Chain chain) {
+        recordDenied(chain);
+        chain.add("counter name " + DropReason.POLICY.chain() + " reject with icmpx type admin-prohibited");
+    }
+
+    private static void recordDenied(NftablesTable.Chain chain) {
+        for (boolean v4 : new boolean[] {true, false}) {
+            chain.add("ct direction original meta l4proto { tcp, udp } update @denied_" + family(v4) + " { "
+                    + header(v4) + " saddr . " + header(v4) + " daddr . meta l4proto . th dport }");
         }
     }
 

@@ -3,6 +3,7 @@ package io.wgfabric.agent.internal.firewall;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.protocol.internal.access.ClusterServices;
 import io.wgfabric.protocol.internal.access.FilterRule;
+import io.wgfabric.protocol.internal.access.TrafficSourceOrDestination;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
 import java.util.List;
 import java.util.stream.Stream;
@@ -63,6 +64,11 @@ public final class PacketFilter {
                             .flatMap(rule -> rule.from().stream())
                             .distinct()
                             .toList();
+        }
+
+        List<Prefix> nonInternetPrefixes() {
+            return Stream.concat(TrafficSourceOrDestination.NON_INTERNET_PREFIXES.stream(), overlayPrefixes().stream())
+                    .toList();
         }
 
         /** Returns the addresses of all nodes and approved subnets. */

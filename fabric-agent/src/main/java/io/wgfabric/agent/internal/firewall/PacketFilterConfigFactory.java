@@ -1,17 +1,25 @@
 package io.wgfabric.agent.internal.firewall;
 
 import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.GatewaySettings;
+import io.wgfabric.protocol.internal.access.ClusterServices;
 import io.wgfabric.protocol.internal.access.FilterRule;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** Derives a node's packet filter configuration from the netmap. Has no side effects. */
 public final class PacketFilterConfigFactory {
+    private static final List<PortRange> DNS_PORTS = ClusterServices.PORTS.stream()
+            .filter(ports -> ports.first() == ClusterServices.DNS_PORT)
+            .toList();
+
     private PacketFilterConfigFactory() {}
 
     public static PacketFilter.Config of(Netmap netmap, Member self, ForwardingConfigurator.Config forwarding) {
@@ -23,12 +31,31 @@ public final class PacketFilterConfigFactory {
                 : netmap.devices().stream()
                         .flatMap(device -> prefixes(device.addresses()).stream())
                         .toList();
-        PacketFilter.Policy policy = netmap.filterRulesFor(self)
-                .map(rules -> Stream.concat(
-                        rules.stream().map(rule -> withAliases(rule, own, shared)), apiRules(netmap, self)))
+        PacketFilter.Policy policy = rules(netmap, self)
+                .map(rules -> rules.stream().map(rule -> withAliases(rule, own, shared)))
                 .map(rules -> new PacketFilter.Policy(rules.toList(), netmap.clusterServices()))
                 .orElse(null);
         return new PacketFilter.Config(own, shared, devices, forwarding, policy);
+    }
+
+    /** Returns a node's rules, including those for the managers' API and the exit nodes' DNS. Empty without a policy. */
+    public static Optional<List<FilterRule>> rules(Netmap netmap, Member self) {
+        return netmap.filterRulesFor(self)
+                .map(rules -> Stream.of(rules.stream(), apiRules(netmap, self), exitDnsRules(netmap, self))
+                        .flatMap(Function.identity())
+                        .toList());
+    }
+
+    /** Returns the rules that let this node and its subnets send DNS queries to exit nodes, which decide whom they serve. */
+    private static Stream<FilterRule> exitDnsRules(Netmap netmap, Member self) {
+        List<Prefix> local = self.prefixes().stream()
+                .filter(prefix -> prefix.length() > 0)
+                .sorted()
+                .toList();
+        return netmap.members().stream()
+                .filter(member -> !member.id().equals(self.id())
+                        && member.subnetRoutes().stream().anyMatch(route -> route.length() == 0))
+                .map(exit -> new FilterRule(local, prefixes(exit.addresses()), DNS_PORTS));
     }
 
     /** Extends a rule that names this gateway as a source to the shared addresses, from which it reaches devices. */
@@ -43,15 +70,14 @@ public final class PacketFilterConfigFactory {
                         rule.ports());
     }
 
-    /** Returns the rules that let all nodes reach the API of the managers to which this node delivers packets. */
+    /** Returns the rules that let all nodes reach the API of the managers. */
     private static Stream<FilterRule> apiRules(Netmap netmap, Member self) {
-        return (self.isHub() ? netmap.members() : List.of(self))
-                .stream()
-                        .flatMap(member -> member.apiPort().stream()
-                                .map(port -> new FilterRule(
-                                        netmap.pools(),
-                                        member.equals(self) ? null : prefixes(member.addresses()),
-                                        List.of(port))));
+        return netmap.members().stream()
+                .flatMap(member -> member.apiPort().stream()
+                        .map(port -> new FilterRule(
+                                netmap.pools(),
+                                member.equals(self) ? null : prefixes(member.addresses()),
+                                List.of(port))));
     }
 
     private static List<Prefix> prefixes(List<Address> addresses) {

@@ -11,7 +11,6 @@ import io.wgfabric.agent.internal.firewall.NftablesTable.Chain;
 import io.wgfabric.agent.internal.firewall.NftablesTable.Match;
 import io.wgfabric.api.internal.net.AddressRanges;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.protocol.internal.access.TrafficSourceOrDestination;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
@@ -34,8 +33,17 @@ public final class PacketFilterRenderer {
     /** The bit in the connection mark that records that a connection of a LAN host has used a tunnel. */
     private static final String TUNNELED = "0x40000000";
 
+    /**
+     * The bit in the connection mark for a TCP connection whose handshake this node has not seen, as after a failover of
+     * subnet routers. Connection tracking takes the side that sends next for the client, which may be wrong.
+     */
+    private static final String MIDSTREAM = "0x20000000";
+
+    private static final String IS_SYN = "tcp flags & (syn | ack) == syn ";
     private static final String CHECK_REQUEST = "goto check_request";
     private static final String CHECK_REPLY = "goto check_reply";
+    private static final String CHECK_OUTBOUND_REQUEST = "goto outbound_request";
+    private static final String CHECK_OUTBOUND_REPLY = "goto outbound_reply";
     private static final String DROP_DENIED = DropReason.POLICY.verdict();
     private static final String DROP_EXTERNAL = DropReason.EXTERNAL.verdict();
     private static final String DROP_UNROUTED = DropReason.UNROUTED.verdict();
@@ -73,6 +81,8 @@ public final class PacketFilterRenderer {
         new PolicyChainRenderer(table, config, REPLY).render();
         table.chain("check_request").add("jump " + REQUEST.policyChain()).add(DROP_DENIED);
         table.chain("check_reply").add("jump " + REPLY.policyChain()).add(DROP_DENIED);
+        addOutboundCheck("outbound_request", REQUEST);
+        addOutboundCheck("outbound_reply", REPLY);
 
         table.hook("prerouting", BEFORE_NAT)
                 .add("iifname " + overlay + " goto " + fromOverlay().name())
@@ -109,7 +119,37 @@ public final class PacketFilterRenderer {
         if (!config.forwarding().localSubnets().isEmpty()) {
             addSourceNat();
         }
+        if (config.policy() != null) {
+            rejectDeniedConnections();
+        }
         return table.build();
+    }
+
+    /**
+     * Makes a denied connection of a local program fail instead of time out. {@link #toOverlay} would drop it anyway, but
+     * nftables cannot reject at that hook. After destination NAT, this hook does not know the final interface.
+     */
+    private void rejectDeniedConnections() {
+        Chain check = table.chain("check_connect").add("jump " + REQUEST.policyChain());
+        DropStatistics.addRejection(check);
+        table.hook("output", AFTER_NAT)
+                .add(
+                        from(config.ownAddresses()),
+                        "oifname " + overlay + " " + IS_SYN + "ct status & dnat == 0 goto " + check.name());
+    }
+
+    /**
+     * Applies the policy to a connection that this node, its subnets or its devices have opened. The destination does so too, but
+     * may be compromised.
+     */
+    private void addOutboundCheck(String name, PolicyChainRenderer.Direction direction) {
+        String opposite = (direction == REQUEST ? REPLY : REQUEST).policyChain();
+        table.chain(name)
+                .add("ct state new tcp flags & syn == 0 ct mark set ct mark | " + MIDSTREAM)
+                .add("jump " + direction.policyChain())
+                .add("ct mark & " + MIDSTREAM + " != 0 jump " + opposite)
+                .add("ct state invalid,untracked jump " + opposite)
+                .add(DROP_DENIED);
     }
 
     /**
@@ -146,6 +186,7 @@ public final class PacketFilterRenderer {
             chain.add(table.notIn("daddr", local), to(config.overlayPrefixes()), "goto " + relay().name());
         }
         return acceptDevicesToHost(chain)
+                .add(to(local), "ct direction reply " + CHECK_OUTBOUND_REPLY)
                 .add("ct direction reply accept")
                 .add(to(local), CHECK_REQUEST)
                 .add(toInternet(), CHECK_REQUEST)
@@ -154,12 +195,14 @@ public final class PacketFilterRenderer {
 
     /**
      * Handles packets between two other nodes. A connection can move to this relay at any time, so connection tracking
-     * cannot tell which side opened it. A packet therefore passes if it is a valid request or a plausible reply.
+     * cannot tell which side opened it. A packet therefore passes if it is a valid request or a plausible reply. A
+     * device has no filter of its own, so its gateway checks its connections strictly.
      */
     private Chain relay() {
         return table.chain("relay")
+                .add("iifname " + deviceInterface + " " + CHECK_OUTBOUND_REQUEST)
                 .add("jump " + REQUEST.policyChain())
-                .add("tcp flags & (syn | ack) == syn " + DROP_DENIED)
+                .add(IS_SYN + DROP_DENIED)
                 .add(CHECK_REPLY);
     }
 
@@ -226,11 +269,13 @@ public final class PacketFilterRenderer {
                 .add(from(config.forwarding().sites()), "ct mark set ct mark | " + TUNNELED)
                 .add(from(local), "ct direction reply " + CHECK_REPLY)
                 .add(table.notIn("saddr", config.overlayPrefixes()), "ct direction reply " + CHECK_REPLY)
+                .add("oifname " + deviceInterface + " ct direction reply " + CHECK_OUTBOUND_REPLY)
                 .add("ct direction reply accept")
                 .add(
                         table.notIn("saddr", config.overlayPrefixes()),
                         "jump " + requirePortForward().name())
-                .add("oifname " + deviceInterface + " " + CHECK_REQUEST);
+                .add("oifname " + deviceInterface + " " + CHECK_REQUEST)
+                .add(from(local), CHECK_OUTBOUND_REQUEST);
     }
 
     /** Drops packets unless the host's administrator has forwarded their port with destination NAT. */
@@ -266,11 +311,7 @@ public final class PacketFilterRenderer {
 
     /** Matches the public addresses that this node serves as an exit node, which exclude its own networks. */
     private Match toInternet() {
-        List<Prefix> excluded = Stream.of(
-                        TrafficSourceOrDestination.NON_INTERNET_PREFIXES,
-                        config.overlayPrefixes(),
-                        host.publicSubnets())
-                .flatMap(List::stream)
+        List<Prefix> excluded = Stream.concat(config.nonInternetPrefixes().stream(), host.publicSubnets().stream())
                 .toList();
         return v4 ->
                 config.forwarding().isExit(v4) ? table.notIn("daddr", excluded).render(v4) : null;

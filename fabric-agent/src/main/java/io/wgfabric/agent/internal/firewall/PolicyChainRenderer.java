@@ -54,6 +54,8 @@ final class PolicyChainRenderer {
         }
     }
 
+    private static final int ADDRESSES_PER_NODE = 2;
+
     private final NftablesTable table;
     private final PacketFilter.Config config;
     private final Direction direction;
@@ -104,21 +106,23 @@ final class PolicyChainRenderer {
 
     private void dispatchByServer(Chain chain, Map<List<Prefix>, List<FilterRule>> rulesByServers) {
         Map<Address, Set<String>> jumpsByAddress = new TreeMap<>();
+        Map<String, List<Prefix>> setsByJump = new LinkedHashMap<>();
         rulesByServers.forEach((servers, rules) -> {
             String jump = "jump " + dispatchByPort(rules).name();
-            List<Prefix> subnets = new ArrayList<>();
+            // A set is much smaller than a map entry per address. Only a hub has too many groups to try one by one.
+            boolean usesMap = config.forwarding().isHub() || servers.size() <= ADDRESSES_PER_NODE;
             for (Prefix prefix : servers) {
                 if (prefix.length() == 0) {
-                    chain.add(server(List.of(prefix)), table.notIn(direction.server, config.overlayPrefixes()), jump);
-                } else if (prefix.length() == prefix.address().bits()) {
+                    chain.add(
+                            server(List.of(prefix)), table.notIn(direction.server, config.nonInternetPrefixes()), jump);
+                } else if (usesMap && prefix.length() == prefix.address().bits()) {
                     jumpsByAddress
                             .computeIfAbsent(prefix.address(), key -> new TreeSet<>())
                             .add(jump);
                 } else {
-                    subnets.add(prefix);
+                    setsByJump.computeIfAbsent(jump, key -> new ArrayList<>()).add(prefix);
                 }
             }
-            chain.add(server(subnets), jump);
         });
         Map<Set<String>, String> verdicts = new HashMap<>();
         for (boolean v4 : new boolean[] {true, false}) {
@@ -130,6 +134,7 @@ final class PolicyChainRenderer {
             });
             addVerdictMap(chain, header(v4) + " " + direction.server, entries);
         }
+        setsByJump.forEach((jump, servers) -> chain.add(server(servers), jump));
     }
 
     /** Returns one jump that has the effect of the given ones. */

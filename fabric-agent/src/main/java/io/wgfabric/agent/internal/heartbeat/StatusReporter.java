@@ -71,7 +71,7 @@ public final class StatusReporter {
     private static final String HEARTBEAT_PATH = "/v1/heartbeat";
 
     private static final String UPGRADE_REQUIRED =
-            "its agent is too old to enforce the cluster's configuration, and denies inbound connections; upgrade it";
+            "its agent is too old to enforce the cluster's configuration, and blocks application traffic; upgrade it";
 
     private final NodeId node;
     private final Supplier<String> backend;

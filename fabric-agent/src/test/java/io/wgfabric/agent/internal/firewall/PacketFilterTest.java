@@ -122,7 +122,13 @@ class PacketFilterTest {
                     "the cluster service port should always be reachable");
             assertEquals(0, laptop.countLostPings(1, address), "path probes should always be allowed");
         }
+        List<Prefix> toLaptop = allowFrom(laptop).from();
+        filter.apply(
+                config(db, new FilterRule(allowFrom(db).from(), toLaptop, List.of(PortRange.parse("tcp/22")))),
+                HostInterfaces.NONE);
+        await("the outbound rule").until(() -> canReach(db, laptop.v4, 22));
         for (Address address : List.of(laptop.v4, laptop.v6)) {
+            assertFalse(canReach(db, address, 23), "an outbound connection without a rule should be blocked");
             assertTrue(canReach(db, address, 22), "replies to outbound connections should be allowed");
             assertEquals(0, db.countLostPings(1, address));
         }

@@ -52,6 +52,7 @@ record StateSnapshot(
         List<CompletedRequest> requests,
         List<RemovedManager> removedManagers,
         List<RemovedNode> removedNodes,
+        List<FormerName> formerNames,
         AuditLogSnapshot audit,
         AuditLogSnapshot nodeAudit) {
 
@@ -76,6 +77,8 @@ record StateSnapshot(
     record ReservedAddress(Address address, NodeName name) {}
 
     record RemovedManager(NodeId id, Revision since) {}
+
+    record FormerName(NodeName name, Revision since) {}
 
     static StateSnapshot of(FabricState state) {
         IdempotencyTable table = state.requests();
@@ -108,6 +111,9 @@ record StateSnapshot(
                         .map(removed -> new RemovedManager(removed.getKey(), removed.getValue()))
                         .toList(),
                 state.removed().nodes().oldestFirst(),
+                state.removed().names().entrySet().stream()
+                        .map(former -> new FormerName(former.getKey(), former.getValue()))
+                        .toList(),
                 AuditLogSnapshot.of(state.audit()),
                 AuditLogSnapshot.of(state.nodeAudit()));
     }
@@ -140,7 +146,8 @@ record StateSnapshot(
                 new FabricState.RemovalHistory(
                         removedManagers.stream()
                                 .collect(TreePMap.toTreePMap(RemovedManager::id, RemovedManager::since)),
-                        TombstoneTable.of(removedNodes)),
+                        TombstoneTable.of(removedNodes),
+                        formerNames.stream().collect(TreePMap.toTreePMap(FormerName::name, FormerName::since))),
                 tokens.stream().collect(TreePMap.toTreePMap(Token::id, token -> token)),
                 addressBook(leases),
                 requestTable(),

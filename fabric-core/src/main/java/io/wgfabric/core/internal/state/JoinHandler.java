@@ -89,7 +89,7 @@ final class JoinHandler {
     }
 
     static Message pendingCause(StateTransaction tx, NodeName name) {
-        return NameGuard.isReferenced(tx, name)
+        return NameGuard.isProtected(tx, name)
                 ? MessageCode.PENDING_WITH_PROTECTED_NAME.with()
                 : MessageCode.PENDING.with();
     }

@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Ensures that a name that a node chose for itself grants nothing. The invariant is that no retained policy version,
  * address reservation or DNS record refers to the name of an active node that {@link Node#isSelfNamed named itself}.
- * Whichever comes second, the node or the reference, is rejected.
+ * Whichever comes second, the node or the reference, is rejected. Applications refer to names too, so a name that an
+ * operator assigned stays protected after its node is removed or renamed.
  *
  * <p>Each {@code validate} method returns a rejection, or null if the command may proceed.
  */
@@ -51,7 +52,7 @@ final class NameGuard {
             StateTransaction tx, NodeId node, NodeName name, NameOrigin origin, @Nullable Token token) {
         if (origin != NameOrigin.NODE
                 || (token != null && token.needsApproval())
-                || !(isReferenced(tx, name) || hasUsableToken(tx, name))) {
+                || !(isProtected(tx, name) || hasUsableToken(tx, name))) {
             return null;
         }
         Message advice = token == null
@@ -67,7 +68,7 @@ final class NameGuard {
                 .filter(name -> holderOf(tx, name)
                         .filter(node -> node.isSelfNamed() && !node.isPending())
                         // A node that was quarantined while pending must not block changes to the policy.
-                        .filter(node -> node.isActive() || !isReferenced(tx, name))
+                        .filter(node -> node.isActive() || !isProtected(tx, name))
                         .isPresent())
                 .toList();
         return unapproved.isEmpty()
@@ -75,9 +76,10 @@ final class NameGuard {
                 : rejected(subject, Reason.NODE_WRONG_STATE, NodeName.unapprovedError(unapproved));
     }
 
-    static boolean isReferenced(StateTransaction tx, NodeName name) {
+    static boolean isProtected(StateTransaction tx, NodeName name) {
         PolicySelector selector = new PolicySelector(PolicySelector.Kind.NODE, name.text());
-        return tx.addresses.reservedFor(name, true) != null
+        return tx.formerNames.containsKey(name)
+                || tx.addresses.reservedFor(name, true) != null
                 || tx.addresses.reservedFor(name, false) != null
                 || records(tx)
                         .filter(record -> record.target().endsWith(name.text()))

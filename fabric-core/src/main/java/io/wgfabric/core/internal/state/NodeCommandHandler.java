@@ -197,6 +197,7 @@ final class NodeCommandHandler {
                 tx.addresses = tx.addresses.unreserve(ownAddress).reserve(ownAddress, name, tx.time);
             }
         }
+        tx.protectFormerName(node);
         tx.updateNode(node.withName(name).withNameOrigin(Node.NameOrigin.OPERATOR));
         return accepted(node.id(), MessageCode.NODE_RENAMED, oldName, name);
     }

@@ -112,7 +112,7 @@ final class NodeQuarantineHandler {
                     node.isPending() ? MessageCode.RELEASE_OF_PENDING_NODE : MessageCode.NODE_NOT_QUARANTINED;
             return rejected(node.id(), Reason.NODE_WRONG_STATE, code, node.name());
         }
-        if (node.isSelfNamed() && NameGuard.isReferenced(tx, node.name())) {
+        if (node.isSelfNamed() && NameGuard.isProtected(tx, node.name())) {
             // The node was quarantined while it was pending, and its name still needs approval.
             tx.updateNode(node.withState(
                     NodeState.PENDING, tx.time, JoinHandler.pendingCause(tx, node.name()), null, tx.actor));

@@ -58,6 +58,7 @@ final class StateTransaction {
     AddressAllocator addresses;
     private TreePMap<NodeId, Revision> removedManagers;
     TombstoneTable removedNodes;
+    TreePMap<NodeName, Revision> formerNames;
 
     StateTransaction(FabricState state, Revision revision, Instant time, Actor actor) {
         this.revision = revision;
@@ -74,6 +75,7 @@ final class StateTransaction {
         addresses = state.addresses();
         removedManagers = state.removed().managers();
         removedNodes = state.removed().nodes();
+        formerNames = state.removed().names();
     }
 
     FabricState toState(IdempotencyTable requests, AuditLogHashChain audit, AuditLogHashChain nodeAudit) {
@@ -84,7 +86,7 @@ final class StateTransaction {
                 new FabricState.Keyring(secrets, publicKeys, sealing, signing),
                 operators,
                 nodeTable,
-                new FabricState.RemovalHistory(removedManagers, removedNodes),
+                new FabricState.RemovalHistory(removedManagers, removedNodes, formerNames),
                 tokens,
                 addresses,
                 requests,
@@ -139,8 +141,9 @@ final class StateTransaction {
             tokens = tokens.plus(token.id(), token.withNodes(joinedNodes(token).minus(node.id())));
         }
         if (node.isManager()) {
-            recordRemovedManager(node.id());
+            removedManagers = remember(removedManagers, node.id(), ClusterLimits.MAX_REMOVED_MANAGERS);
         }
+        protectFormerName(node);
         removedNodes = removedNodes.plus(new RemovedNode(node, time, cause, actor));
         events.add(new Event.NodeRemoved(node.id()));
     }
@@ -149,11 +152,19 @@ final class StateTransaction {
         return token.nodes() instanceof TreePSet<NodeId> persistent ? persistent : TreePSet.from(token.nodes());
     }
 
-    private void recordRemovedManager(NodeId manager) {
-        removedManagers = removedManagers.plus(manager, revision);
-        if (removedManagers.size() > ClusterLimits.MAX_REMOVED_MANAGERS) {
-            var oldest = Collections.min(removedManagers.entrySet(), Map.Entry.comparingByValue());
-            removedManagers = removedManagers.minus(oldest.getKey());
+    /** Keeps protecting the name that a node gives up, if an operator assigned it. No other node can be named like an ID. */
+    void protectFormerName(Node node) {
+        if (!node.isSelfNamed() && !NodeId.isValid(node.name().text())) {
+            formerNames = remember(formerNames, node.name(), ClusterLimits.MAX_FORMER_NAMES);
         }
+    }
+
+    /** Adds a key to a history, and evicts the oldest one above the limit. */
+    private <K> TreePMap<K, Revision> remember(TreePMap<K, Revision> history, K key, int limit) {
+        TreePMap<K, Revision> added = history.plus(key, revision);
+        return added.size() <= limit
+                ? added
+                : added.minus(Collections.min(added.entrySet(), Map.Entry.comparingByValue())
+                        .getKey());
     }
 }

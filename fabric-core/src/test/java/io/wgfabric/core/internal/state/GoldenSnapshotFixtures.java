@@ -297,7 +297,9 @@ public final class GoldenSnapshotFixtures {
                 TreePMap.singleton(OPERATOR.id(), OPERATOR),
                 NodeTable.of(List.of(manager, peer)),
                 new FabricState.RemovalHistory(
-                        TreePMap.singleton(NodeId.of(99), new Revision(7)), TombstoneTable.empty()),
+                        TreePMap.singleton(NodeId.of(99), new Revision(7)),
+                        TombstoneTable.empty(),
+                        TreePMap.singleton(new NodeName("old-db"), new Revision(7))),
                 tokens(),
                 addresses(leases, List.of(v4, v6)),
                 requests(),

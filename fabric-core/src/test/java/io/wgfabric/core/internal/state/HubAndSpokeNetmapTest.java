@@ -127,6 +127,7 @@ class HubAndSpokeNetmapTest {
                         rule.ports())),
                 filter(1),
                 "the hub must enforce the rule too");
+        assertEquals(filter(1), filter(4), "the sender must enforce the rule too");
     }
 
     private List<FilterRule> filter(long node) {

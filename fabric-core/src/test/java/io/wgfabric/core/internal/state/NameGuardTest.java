@@ -169,11 +169,35 @@ class NameGuardTest {
     }
 
     @Test
-    void oldNameOfRenamedNodeIsProtectedWhilePolicyCanBeReverted() {
-        machine.commit(join(guests, 1, new NodeName("host")));
+    void assignedNameStaysProtectedWithoutAReference() {
+        NodeName host = new NodeName("host");
+        NodeName renamed = new NodeName("old-db");
+        machine.commit(join(guests, 1, host));
         machine.commit(new Command.RenameNode(FIRST, DB));
+        machine.commit(new Command.RenameNode(FIRST, renamed));
+        machine.commit(new Command.RemoveNode(FIRST, "reinstallation"));
+
+        assertRejected(Reason.NOT_ALLOWED, join(guests, 2, DB));
+        assertRejected(Reason.NOT_ALLOWED, join(guests, 2, renamed));
+        machine.commit(join(guests, 2, host));
+        machine.commit(join(token(NodeRole.PEER, DB, false), 3, DB));
+    }
+
+    @Test
+    void oldestFormerNameLosesItsProtectionAboveTheLimit() {
+        machine.commit(join(guests, 1, DB));
+        machine.commit(new Command.ApproveNode(FIRST));
+        for (int i = 0; i <= ClusterLimits.MAX_FORMER_NAMES; i++) {
+            machine.commit(new Command.RenameNode(FIRST, new NodeName("db-" + i)));
+        }
+
+        assertRejected(Reason.NOT_ALLOWED, join(guests, 2, new NodeName("db-0")));
+        machine.commit(join(guests, 2, DB));
+    }
+
+    @Test
+    void nameIsProtectedWhilePolicyCanBeReverted() {
         machine.commit(allow("node:db"));
-        machine.commit(new Command.RenameNode(FIRST, new NodeName("old-db")));
 
         for (int i = 0; i < ClusterLimits.MAX_POLICY_VERSIONS; i++) {
             assertRejected(Reason.NOT_ALLOWED, join(guests, 2, DB));
@@ -219,10 +243,9 @@ class NameGuardTest {
     }
 
     @Test
-    void ephemeralReplacementInheritsNeitherApprovalNorPrivilegedAddress() {
+    void ephemeralReplacementDoesNotInheritPrivilegedAddress() {
         TokenId token = token(NodeRole.PEER, null, false);
         machine.commit(join(token, 1, DB));
-        machine.commit(new Command.ApproveNode(FIRST));
         Address address = machine.node(1).addresses().get(0);
         machine.commit(allow(address.toString()));
         machine.commit(new Command.RemoveNode(FIRST, "offline"));

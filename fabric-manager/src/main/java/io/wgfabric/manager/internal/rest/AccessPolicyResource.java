@@ -95,14 +95,15 @@ final class AccessPolicyResource {
                 .orElse(version.by().label());
     }
 
-    /** Reveals only nodes that may connect to the requester, so a tenant learns nothing about another. */
+    /** Reveals only nodes that a rule connects with the requester, so a tenant learns nothing about another. */
     void showCaller(RestExchange exchange) {
         Address address = IpAddressResource.pathAddress(exchange);
         Node requester = ((ApiCallerIdentity.Member) exchange.caller()).node();
         support.respondToRead(exchange, support.readForCaller(exchange), read -> {
             FabricStateView view = read.view();
             return view.node(address)
-                    .filter(node -> node.isActive() && mayConnect(view, node, requester))
+                    .filter(node ->
+                            node.isActive() && (mayConnect(view, node, requester) || mayConnect(view, requester, node)))
                     .map(node -> new CallerResponse(
                             view.revision(),
                             new CallerResponse.CallingNode(

@@ -193,8 +193,9 @@ final class RestRouteTable {
                         .withoutIdempotencyKey(),
                 route(GET, "/v1/callers/{address}", policies::showCaller, NODE)
                         .named(ApiTag.AGENT, "getCaller")
-                        .describedAs("Identifies the node at an address, if it may connect to the requesting node.")
-                        .parameter(path("address", Address.class, "Overlay address from which a connection comes."))
+                        .describedAs(
+                                "Identifies the node at an address, if a rule connects it with the requesting node.")
+                        .parameter(path("address", Address.class, "Overlay address at the other end of a connection."))
                         .returns(CallerResponse.class),
                 route(GET, "/v1/relay/key", relay::key, NODE)
                         .named(ApiTag.AGENT, "getRelayKey")

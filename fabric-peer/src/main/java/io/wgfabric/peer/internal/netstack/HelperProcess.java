@@ -97,7 +97,8 @@ final class HelperProcess {
         // The application's environment contains secrets, such as the join token.
         builder.environment()
                 .keySet()
-                .removeIf(name -> !name.matches("(?i)PATH|SystemRoot|GOGC|GOMEMLIMIT|GOMAXPROCS"));
+                .removeIf(name ->
+                        !name.matches("(?i)PATH|SystemRoot|GOGC|GOMEMLIMIT|GOMAXPROCS|FABRIC_NETSTACK_MEMORY_MIB"));
         try {
             return builder.start();
         } catch (IOException e) {

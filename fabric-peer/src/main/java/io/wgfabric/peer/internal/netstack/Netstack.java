@@ -45,7 +45,7 @@ public final class Netstack implements Closeable {
     public record Statistics(long received, long sent, int sockets, long denied, List<DeniedFlow> recentlyDenied) {}
 
     /** @param protocol {@code tcp}, {@code udp} or {@code icmp} */
-    public record DeniedFlow(String protocol, Address from, int port) {}
+    public record DeniedFlow(String protocol, Address remote, int port, boolean outbound) {}
 
     /** An established TCP connection. */
     public record Connection(HelperChannel channel, InetSocketAddress local, InetSocketAddress remote, Instant opened) {
@@ -178,6 +178,7 @@ public final class Netstack implements Closeable {
      *
      * @param onStart receives the channel, which another thread may close to cancel the attempt
      * @throws ConnectException if the connection is refused
+     * @throws NoRouteToHostException if there is no route, or the access policy denies the connection
      */
     public Connection connect(Endpoint remote, Deadline deadline, Consumer<HelperChannel> onStart) throws IOException {
         requireRouteTo(remote.address());
@@ -186,10 +187,12 @@ public final class Netstack implements Closeable {
         try {
             return Connection.receive(channel, deadline);
         } catch (SocketTimeoutException e) {
-            throw new SocketTimeoutException("Connection to " + remote
-                    + " timed out; check that the node is online and the access policy allows it");
+            throw new SocketTimeoutException("Connection to " + remote + " timed out; check that the node is online");
         } catch (HelperChannel.RequestFailedException e) {
             String message = "Cannot connect to " + remote + ": " + e.getMessage();
+            if (message.endsWith("denied by the access policy")) {
+                throw new NoRouteToHostException(message + "; see 'fabric policy explain'");
+            }
             if (message.endsWith("no route to host") || message.endsWith("network is unreachable")) {
                 // The helper's routes differ from the ones checked above while they are being changed.
                 throw new NoRouteToHostException(message);

@@ -5,6 +5,7 @@ import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import java.util.List;
+import java.util.Map;
 
 /**
  * The desired state of the helper, apart from WireGuard's own configuration. Immutable.
@@ -12,7 +13,6 @@ import java.util.List;
  * @param slots the WireGuard interfaces that exist
  * @param routes the first match applies
  * @param listeners the TCP ports that accept connections
- * @param rules the inbound connections to allow; all others are dropped
  */
 public record NetstackConfig(
         List<Integer> slots,
@@ -21,20 +21,37 @@ public record NetstackConfig(
         List<Route> routes,
         List<SharedPort> sharedPorts,
         List<Integer> listeners,
-        List<Rule> rules) {
-    static final NetstackConfig EMPTY =
-            new NetstackConfig(List.of(), Netmap.DEFAULT_MTU, List.of(), List.of(), List.of(), List.of(), List.of());
+        Access access) {
+    private static final Prefix UNKNOWN_OWNER = Prefix.parse("::/0");
+
+    static final NetstackConfig EMPTY = new NetstackConfig(
+            List.of(),
+            Netmap.DEFAULT_MTU,
+            List.of(),
+            List.of(),
+            List.of(),
+            List.of(),
+            new Access(List.of(), Map.of(), List.of(), List.of()));
 
     public record Route(Prefix destination, int slot) {}
 
     /** A WireGuard port, and the loopback port of the agent that shares it. */
     public record SharedPort(int wireGuard, int agent) {}
 
-    /** Allows sources to reach ports of this node. An empty list matches nothing. */
-    public record Rule(List<Prefix> from, List<Ports> ports) {
-        public static Rule of(List<Prefix> from, List<PortRange> ranges) {
+    /**
+     * The connections to allow. All others are denied.
+     *
+     * @param pools the ranges in which each address belongs to one node
+     * @param owners maps the addresses and subnets of each known node to its first address
+     */
+    public record Access(List<Prefix> pools, Map<Prefix, Prefix> owners, List<Rule> inbound, List<Rule> outbound) {}
+
+    /** Allows connections from or to remote addresses, by the server's port. An empty list matches nothing. */
+    public record Rule(List<Prefix> remotes, List<Prefix> except, List<Ports> ports) {
+        public static Rule of(List<Prefix> remotes, List<Prefix> except, List<PortRange> ranges) {
             return new Rule(
-                    from,
+                    remotes,
+                    except,
                     ranges.stream()
                             .map(range -> new Ports(range.protocol().text(), range.first(), range.last()))
                             .toList());
@@ -45,7 +62,7 @@ public record NetstackConfig(
 
     public NetstackConfig withLinks(
             List<Integer> newSlots, int newMtu, List<Address> newAddresses, List<Route> newRoutes) {
-        return new NetstackConfig(newSlots, newMtu, newAddresses, newRoutes, sharedPorts, listeners, rules);
+        return new NetstackConfig(newSlots, newMtu, newAddresses, newRoutes, sharedPorts, listeners, access);
     }
 
     public NetstackConfig withoutLinks() {
@@ -53,18 +70,32 @@ public record NetstackConfig(
     }
 
     public NetstackConfig withSharedPorts(List<SharedPort> ports) {
-        return new NetstackConfig(slots, mtu, addresses, routes, ports, listeners, rules);
+        return new NetstackConfig(slots, mtu, addresses, routes, ports, listeners, access);
     }
 
     public NetstackConfig withListeners(List<Integer> ports) {
-        return new NetstackConfig(slots, mtu, addresses, routes, sharedPorts, ports, rules);
+        return new NetstackConfig(slots, mtu, addresses, routes, sharedPorts, ports, access);
     }
 
-    public NetstackConfig withRules(List<Rule> newRules) {
-        return new NetstackConfig(slots, mtu, addresses, routes, sharedPorts, listeners, newRules);
+    public NetstackConfig withAccess(Access newAccess) {
+        return new NetstackConfig(slots, mtu, addresses, routes, sharedPorts, listeners, newAccess);
     }
 
     public boolean hasRouteTo(Address address) {
         return routes.stream().anyMatch(route -> route.destination().contains(address));
+    }
+
+    /** Identifies the node that can send from an address. A spoke does not know which addresses another spoke has. */
+    public Prefix ownerOf(Address address) {
+        if (access.pools().stream().anyMatch(pool -> pool.contains(address))) {
+            return access.owners().getOrDefault(address.toPrefix(), address.toPrefix());
+        }
+        for (int length = address.bits(); length > 0; length--) {
+            Prefix owner = access.owners().get(Prefix.of(address, length));
+            if (owner != null) {
+                return owner;
+            }
+        }
+        return UNKNOWN_OWNER;
     }
 }

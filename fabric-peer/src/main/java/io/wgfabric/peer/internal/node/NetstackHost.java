@@ -15,33 +15,21 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.peer.internal.netstack.Deadline;
 import io.wgfabric.peer.internal.netstack.Netstack;
 import io.wgfabric.peer.internal.netstack.NetstackConfig;
-import io.wgfabric.peer.internal.netstack.NetstackConfig.Rule;
 import io.wgfabric.protocol.internal.access.ClusterServices;
-import io.wgfabric.protocol.internal.access.FilterRule;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.time.Instant;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Applies the agent's host configuration to the userspace stack. It changes nothing on the real host. */
 final class NetstackHost implements HostNetwork {
-    private static final PortRange ICMP = PortRange.parse("icmp");
-    private static final List<PortRange> ALL_PORTS = List.of(PortRange.parse("tcp"), PortRange.parse("udp"), ICMP);
-
-    /** The cluster services without DNS. There is no DNS server, so its port could belong to the application. */
-    private static final List<PortRange> PINGS = List.of(ICMP, PortRange.parse("tcp/" + ClusterServices.ECHO_PORT));
-
-    private static final List<Prefix> ANYWHERE = List.of(Prefix.parse("0.0.0.0/0"), Prefix.parse("::/0"));
 
     private final Netstack netstack;
     private final HostSettingsStore settings;
@@ -55,29 +43,10 @@ final class NetstackHost implements HostNetwork {
         this.settings = settings;
     }
 
-    /** Returns the inbound connections that a node accepts. */
-    static List<Rule> rules(Netmap netmap, Member self) {
-        Optional<List<FilterRule>> policy = netmap.filterRulesFor(self);
-        if (policy.isEmpty()) {
-            return List.of(Rule.of(ANYWHERE, ALL_PORTS));
-        }
-        List<Prefix> own = self.addresses().stream().map(Address::toPrefix).toList();
-        ClusterServices services = netmap.clusterServices();
-        boolean isTenant = !Collections.disjoint(services.tenantPeers(), own);
-        return Stream.concat(
-                        Stream.of(
-                                Rule.of(own, ALL_PORTS),
-                                Rule.of(isTenant ? services.infrastructure() : netmap.pools(), PINGS)),
-                        policy.get().stream()
-                                .filter(rule -> rule.to() == null)
-                                .map(rule -> Rule.of(rule.from(), Objects.requireNonNullElse(rule.ports(), ALL_PORTS))))
-                .toList();
-    }
-
     @Override
     public PacketFilterStatus applyPacketFilter(Netmap netmap, Member self) throws IOException {
         if (!netmap.equals(filtered)) {
-            netstack.update(config -> config.withRules(rules(netmap, self)));
+            netstack.update(config -> config.withAccess(NetstackAccessFactory.of(netmap, self)));
             owners.beforeApply(netmap, Instant.now());
             filtered = netmap;
         }
@@ -107,10 +76,12 @@ final class NetstackHost implements HostNetwork {
         return netstack.statistics().recentlyDenied().stream()
                 .filter(flow -> flow.port() != 0)
                 .flatMap(flow -> netstack.config().addresses().stream()
-                        .filter(own -> own.isV4() == flow.from().isV4())
+                        .filter(own -> own.isV4() == flow.remote().isV4())
                         .limit(1)
                         .map(own -> new DropStatistics.DeniedConnection(
-                                flow.from(), own, PortRange.parse(flow.protocol() + "/" + flow.port()))))
+                                flow.outbound() ? own : flow.remote(),
+                                flow.outbound() ? flow.remote() : own,
+                                PortRange.parse(flow.protocol() + "/" + flow.port()))))
                 .sorted(Comparator.comparing(DropStatistics.DeniedConnection::from)
                         .thenComparing(Object::toString))
                 .toList();

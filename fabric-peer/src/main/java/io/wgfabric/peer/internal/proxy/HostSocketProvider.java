@@ -1,5 +1,7 @@
 package io.wgfabric.peer.internal.proxy;
 
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -30,5 +32,10 @@ class HostSocketProvider implements SocketProvider {
     @Override
     public DatagramSocket newDatagramSocket(InetSocketAddress local) throws IOException {
         return new DatagramSocket(local);
+    }
+
+    @Override
+    public Prefix ownerOf(InetAddress client) {
+        return Address.of(client).toPrefix();
     }
 }

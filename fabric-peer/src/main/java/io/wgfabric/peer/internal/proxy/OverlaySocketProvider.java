@@ -1,5 +1,7 @@
 package io.wgfabric.peer.internal.proxy;
 
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
 import io.wgfabric.peer.internal.node.UserspaceNode;
 import java.io.IOException;
 import java.net.DatagramSocket;
@@ -30,5 +32,10 @@ public record OverlaySocketProvider(UserspaceNode node) implements SocketProvide
     @Override
     public DatagramSocket newDatagramSocket(InetSocketAddress local) throws IOException {
         return node.sockets().newDatagramSocket(local.getPort());
+    }
+
+    @Override
+    public Prefix ownerOf(InetAddress client) {
+        return node.netstack().config().ownerOf(Address.of(client));
     }
 }

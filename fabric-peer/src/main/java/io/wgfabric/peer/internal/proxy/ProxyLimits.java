@@ -29,7 +29,7 @@ final class ProxyLimits {
     static final int STACK_BYTES = 256 << 10;
     static final int BACKLOG = 4096;
 
-    /** The senders of all UDP forwards, in equal shares. Another one replaces the least recently active. */
+    /** The senders of all UDP forwards, in equal shares. Another one replaces a sender of the busiest host. */
     static final int MAX_UDP_FLOWS = HEAP_BYTES / 8 / MAX_DATAGRAM_BYTES;
 
     static final int CONNECT_TIMEOUT_MILLIS = 30_000;

@@ -29,7 +29,7 @@ public final class ProxyServer implements Closeable {
     private static final Duration ACCEPT_RETRY_DELAY = Duration.ofMillis(100);
     private static final Duration WARNING_INTERVAL = Duration.ofMinutes(1);
 
-    private final int maxSessions;
+    private final SessionQuota quota;
     private final List<Closeable> listeners = new ArrayList<>();
     private final List<SocketTask> loops = new ArrayList<>();
     private final Set<ProxySession> sessions = ConcurrentHashMap.newKeySet();
@@ -42,7 +42,7 @@ public final class ProxyServer implements Closeable {
     }
 
     ProxyServer(int maxSessions) {
-        this.maxSessions = maxSessions;
+        quota = new SessionQuota(maxSessions);
     }
 
     public InetSocketAddress bindSocks(InetSocketAddress local, SocketProvider overlay) throws IOException {
@@ -59,7 +59,7 @@ public final class ProxyServer implements Closeable {
         ServerSocket listener = listen(SocketProvider.HOST, new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
         var acceptor = new OwnClientAcceptor(listener, lister);
         var handler = HttpProxyHandler.forThisProcess(overlay);
-        return addLoop(listener, () -> acceptor.acceptBatch(socket -> serve(socket, handler)));
+        return addLoop(listener, () -> acceptor.acceptBatch(socket -> serve(SocketProvider.HOST, socket, handler)));
     }
 
     /** @param target resolved anew for each connection */
@@ -87,7 +87,7 @@ public final class ProxyServer implements Closeable {
         DatagramSocket listener = from.newDatagramSocket(local);
         udpForwards.incrementAndGet();
         var forwarder = new UdpForwarder(
-                listener, to, target, () -> Math.max(1, ProxyLimits.MAX_UDP_FLOWS / udpForwards.get()));
+                listener, from, to, target, () -> Math.max(1, ProxyLimits.MAX_UDP_FLOWS / udpForwards.get()));
         listeners.add(forwarder);
         loops.add(() -> repeatUntilClosed(forwarder::run));
         return new InetSocketAddress(local.getAddress(), listener.getLocalPort());
@@ -96,7 +96,7 @@ public final class ProxyServer implements Closeable {
     private synchronized InetSocketAddress bind(
             SocketProvider network, InetSocketAddress local, ProxySession.Handler handler) throws IOException {
         ServerSocket listener = listen(network, local);
-        return addLoop(listener, () -> serve(listener.accept(), handler));
+        return addLoop(listener, () -> serve(network, listener.accept(), handler));
     }
 
     private ServerSocket listen(SocketProvider network, InetSocketAddress local) throws IOException {
@@ -134,31 +134,31 @@ public final class ProxyServer implements Closeable {
         }
     }
 
-    private synchronized void serve(Socket socket, ProxySession.Handler handler) {
+    private synchronized void serve(SocketProvider network, Socket socket, ProxySession.Handler handler) {
         try {
             requireOpen();
-            // Remote clients must not lock out the local ones.
-            int limit = socket.getInetAddress().isLoopbackAddress() ? maxSessions : maxSessions - maxSessions / 8;
-            if (sessions.size() >= limit) {
-                throw new IOException("the limit of " + limit + " connections, which depends on -Xmx, is reached");
-            }
+            var client = new SessionQuota.Client(
+                    network.ownerOf(socket.getInetAddress()), socket.getInetAddress(), socket.getLocalPort());
+            quota.check(client);
             var session = new ProxySession(socket);
             SocketTask.start(() -> {
                 try (session) {
                     handler.serve(session);
                     session.finish();
                 } finally {
-                    remove(session);
+                    remove(session, client);
                 }
             });
             sessions.add(session);
+            quota.add(client, 1);
         } catch (IOException e) {
             warn("Refused a proxy connection", e);
             reset(socket);
         }
     }
 
-    private synchronized void remove(ProxySession session) {
+    private synchronized void remove(ProxySession session, SessionQuota.Client client) {
+        quota.add(client, -1);
         sessions.remove(session);
     }
 

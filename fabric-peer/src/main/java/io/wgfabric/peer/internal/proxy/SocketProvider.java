@@ -1,5 +1,6 @@
 package io.wgfabric.peer.internal.proxy;
 
+import io.wgfabric.api.net.Prefix;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -15,6 +16,9 @@ public interface SocketProvider {
 
     /** Returns at least one address for a host name or an address literal. */
     List<InetAddress> resolve(String host) throws UnknownHostException;
+
+    /** Identifies the host whose share of the resources a client uses. One host can have many addresses. */
+    Prefix ownerOf(InetAddress client);
 
     /** Returns an unconnected socket. */
     Socket newSocket() throws IOException;

@@ -1,5 +1,6 @@
 package io.wgfabric.peer.internal.proxy;
 
+import io.wgfabric.api.net.Prefix;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.DatagramSocket;
@@ -8,14 +9,17 @@ import java.net.SocketAddress;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntSupplier;
+import java.util.stream.Collectors;
 
 /** Forwards a UDP port. Each sender gets its own socket to the target, so that replies find their way back. Thread-safe. */
 final class UdpForwarder implements Closeable {
     private final DatagramSocket listener;
+    private final SocketProvider senders;
     private final SocketProvider network;
     private final InetSocketAddress target;
     private final IntSupplier maxFlows;
@@ -23,10 +27,16 @@ final class UdpForwarder implements Closeable {
     /** By sender, with the least recently active first. */
     private final Map<SocketAddress, Flow> flows = new LinkedHashMap<>(16, 0.75f, true);
 
-    private record Flow(DatagramSocket socket, InetSocketAddress destination, AtomicBoolean hasSent) {}
+    private record Flow(Prefix owner, DatagramSocket socket, InetSocketAddress destination, AtomicBoolean hasSent) {}
 
-    UdpForwarder(DatagramSocket listener, SocketProvider network, InetSocketAddress target, IntSupplier maxFlows) {
+    UdpForwarder(
+            DatagramSocket listener,
+            SocketProvider senders,
+            SocketProvider network,
+            InetSocketAddress target,
+            IntSupplier maxFlows) {
         this.listener = listener;
+        this.senders = senders;
         this.network = network;
         this.target = target;
         this.maxFlows = maxFlows;
@@ -34,14 +44,14 @@ final class UdpForwarder implements Closeable {
 
     void run() throws IOException {
         DatagramHandler.receiveAll(listener, packet -> {
-            Flow flow = flowOf(packet.getSocketAddress());
+            Flow flow = flowOf((InetSocketAddress) packet.getSocketAddress());
             flow.hasSent().set(true);
             packet.setSocketAddress(flow.destination());
             flow.socket().send(packet);
         });
     }
 
-    private synchronized Flow flowOf(SocketAddress sender) throws IOException {
+    private synchronized Flow flowOf(InetSocketAddress sender) throws IOException {
         if (listener.isClosed()) {
             throw new SocketException("Socket closed");
         }
@@ -51,10 +61,13 @@ final class UdpForwarder implements Closeable {
         }
         InetSocketAddress destination = resolveTarget();
         if (flows.size() >= maxFlows.getAsInt()) {
-            var eldest = flows.entrySet().iterator().next();
-            remove(eldest.getKey(), eldest.getValue());
+            evict();
         }
-        var flow = new Flow(network.newDatagramSocket(new InetSocketAddress(0)), destination, new AtomicBoolean());
+        var flow = new Flow(
+                senders.ownerOf(sender.getAddress()),
+                network.newDatagramSocket(new InetSocketAddress(0)),
+                destination,
+                new AtomicBoolean());
         try {
 
             flow.socket().setSoTimeout(ProxyLimits.UDP_IDLE_TIMEOUT_MILLIS);
@@ -65,6 +78,17 @@ final class UdpForwarder implements Closeable {
         }
         flows.put(sender, flow);
         return flow;
+    }
+
+    /** Ends the least recently active flow of the owner that has the most, so that a flood displaces only its own flows. */
+    private void evict() {
+        Map<Prefix, Long> counts =
+                flows.values().stream().collect(Collectors.groupingBy(Flow::owner, Collectors.counting()));
+        Long most = Collections.max(counts.values());
+        flows.entrySet().stream()
+                .filter(entry -> most.equals(counts.get(entry.getValue().owner())))
+                .findFirst()
+                .ifPresent(entry -> remove(entry.getKey(), entry.getValue()));
     }
 
     private InetSocketAddress resolveTarget() throws UnknownHostException {

@@ -65,10 +65,10 @@ public final class OverlaySockets {
         return socket instanceof OverlayDatagramSocket overlay && overlay.owner() == this;
     }
 
-    /** Returns the connection under a socket, if this peer has accepted it and it is open. */
-    public Optional<Netstack.Connection> inboundConnection(Socket socket) {
+    /** Returns the connection under a socket, if it belongs to this peer, has the given direction and is open. */
+    public Optional<Netstack.Connection> connection(Socket socket, boolean inbound) {
         try {
-            return Optional.ofNullable(socket.getOption(new InboundConnectionOption(this)));
+            return Optional.ofNullable(socket.getOption(new ConnectionOption(this, inbound)));
         } catch (IOException | UnsupportedOperationException e) {
             return Optional.empty();
         }

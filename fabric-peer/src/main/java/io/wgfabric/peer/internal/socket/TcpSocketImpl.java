@@ -36,7 +36,8 @@ final class TcpSocketImpl extends SocketImpl {
     private volatile InetAddress localAddress = OverlaySockets.WILDCARD;
     private volatile @Nullable HelperChannel channel;
     private volatile @Nullable ReopeningChannel listener;
-    private volatile Netstack.@Nullable Connection inbound;
+    private volatile Netstack.@Nullable Connection established;
+    private volatile boolean inbound;
     private volatile boolean inputShutDown;
     private volatile boolean outputShutDown;
     private volatile boolean closed;
@@ -85,11 +86,12 @@ final class TcpSocketImpl extends SocketImpl {
     }
 
     private void setInbound(Netstack.Connection connection) {
-        inbound = connection;
+        inbound = true;
         setConnection(connection);
     }
 
     private void setConnection(Netstack.Connection connection) {
+        established = connection;
         address = connection.remote().getAddress();
         port = connection.remote().getPort();
         localport = connection.local().getPort();
@@ -253,8 +255,8 @@ final class TcpSocketImpl extends SocketImpl {
 
     @Override
     protected <T> T getOption(SocketOption<T> option) throws IOException {
-        if (inbound != null && new InboundConnectionOption(sockets).equals(option)) {
-            return option.type().cast(inbound);
+        if (established != null && new ConnectionOption(sockets, inbound).equals(option)) {
+            return option.type().cast(established);
         }
         return option.type().cast(options.get(SocketOptionValues.idOf(option)));
     }

@@ -5,15 +5,18 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.netty.buffer.Unpooled;
+import io.wgfabric.api.net.Prefix;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -102,5 +105,32 @@ final class PortForwardTest extends ProxyTestBase {
             echo.send(receive(echo));
             assertEquals(size, receive(client).getLength());
         }
+    }
+
+    @Test
+    void udpFloodDisplacesOnlyItsOwnFlows() throws IOException {
+        var origin = register(new DatagramSocket(ANY_PORT));
+        var admin = register(new DatagramSocket(ANY_PORT));
+        var hosts = new HostSocketProvider() {
+            private final AtomicBoolean isFirst = new AtomicBoolean(true);
+
+            @Override
+            public Prefix ownerOf(InetAddress client) {
+                return Prefix.parse(isFirst.getAndSet(false) ? "10.0.0.1/32" : "10.0.0.2/32");
+            }
+        };
+        var forward = server.bindUdpForward(
+                hosts, ANY_PORT, OVERLAY, InetSocketAddress.createUnresolved("a", origin.getLocalPort()));
+        server.start();
+        admin.send(new DatagramPacket(new byte[1], 1, forward));
+        DatagramPacket request = receive(origin);
+
+        for (int i = 0; i < ProxyLimits.MAX_UDP_FLOWS; i++) {
+            register(new DatagramSocket(ANY_PORT)).send(new DatagramPacket(new byte[0], 0, forward));
+            assertEquals(0, receive(origin).getLength());
+        }
+
+        origin.send(request);
+        assertEquals(1, receive(admin).getLength());
     }
 }

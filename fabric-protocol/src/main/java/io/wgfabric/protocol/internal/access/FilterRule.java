@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * An allow rule in one node's packet filter, compiled from a rule of the access policy.
  *
  * @param from the source prefixes, sorted
- * @param to the destinations to which the node forwards, with /0 for the internet; null for the node itself
+ * @param to the destinations to which the node sends or forwards, with /0 for the internet; null for the node itself
  * @param ports the allowed ports; null for all ports and protocols
  */
 public record FilterRule(

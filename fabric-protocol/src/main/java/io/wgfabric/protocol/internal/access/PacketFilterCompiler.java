@@ -10,14 +10,23 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /** Compiles an access policy into per-node packet filters for a fixed set of nodes. Not thread-safe. */
 public final class PacketFilterCompiler {
+    private static final List<Prefix> DEFAULT_ROUTES = List.of(Prefix.parse("0.0.0.0/0"), Prefix.parse("::/0"));
+
+    /** All addresses. A /0 cannot express this, because in a {@link FilterRule} it stands for the internet. */
+    private static final List<Prefix> ALL_ADDRESSES = Stream.of("0.0.0.0/1", "128.0.0.0/1", "::/1", "8000::/1")
+            .map(Prefix::parse)
+            .toList();
+
     private final List<AccessRule> rules;
     private final Collection<TrafficSourceOrDestination> nodes;
     private final List<Prefix> pools;
 
     private final Map<Integer, List<Prefix>> sourcesByRuleIndex = new HashMap<>();
+    private final Map<Integer, List<Prefix>> destinationsByRuleIndex = new HashMap<>();
     private final Map<PolicySelector, List<TrafficSourceOrDestination>> nodesBySelector = new HashMap<>();
 
     /** Creates a compiler for ACL rules whose groups are already expanded. The pools must cover all nodes. */
@@ -37,10 +46,15 @@ public final class PacketFilterCompiler {
     }
 
     /**
-     * Returns the firewall allow rules for traffic to a node and its subnets. The subnet routes of an exit node include
-     * a /0.
+     * Returns the firewall allow rules for connections to and from a node and its subnets. The subnet routes of an exit
+     * node include a /0.
      */
     public List<FilterRule> compile(TrafficSourceOrDestination node, List<Prefix> subnetRoutes) {
+        return Stream.concat(compileInbound(node, subnetRoutes).stream(), compileOutbound(node, subnetRoutes).stream())
+                .toList();
+    }
+
+    private List<FilterRule> compileInbound(TrafficSourceOrDestination node, List<Prefix> subnetRoutes) {
         List<FilterRule> filter = new ArrayList<>();
         for (int i = 0; i < rules.size(); i++) {
             AccessRule rule = rules.get(i);
@@ -56,6 +70,35 @@ public final class PacketFilterCompiler {
             }
         }
         return filter;
+    }
+
+    private List<FilterRule> compileOutbound(TrafficSourceOrDestination node, List<Prefix> subnetRoutes) {
+        List<Prefix> sites =
+                subnetRoutes.stream().filter(route -> route.length() > 0).toList();
+        List<FilterRule> filter = new ArrayList<>();
+        for (int i = 0; i < rules.size(); i++) {
+            AccessRule rule = rules.get(i);
+            TreeSet<Prefix> from = new TreeSet<>(matchingSubnets(rule.from(), sites));
+            if (node.matches(rule.from())) {
+                from.addAll(node.prefixes());
+            }
+            if (!from.isEmpty() && !destinations(i).isEmpty()) {
+                filter.add(new FilterRule(List.copyOf(from), destinations(i), rule.ports()));
+            }
+        }
+        return filter;
+    }
+
+    private List<Prefix> destinations(int ruleIndex) {
+        return destinationsByRuleIndex.computeIfAbsent(ruleIndex, i -> {
+            List<PolicySelector> to = rules.get(i).to();
+            TreeSet<Prefix> prefixes = new TreeSet<>(addressesOf(to));
+            prefixes.addAll(matchingSubnets(to, ALL_ADDRESSES));
+            if (to.contains(PolicySelector.INTERNET)) {
+                prefixes.addAll(DEFAULT_ROUTES);
+            }
+            return List.copyOf(prefixes);
+        });
     }
 
     /** Returns the firewall allow rules for traffic that a hub or gateway forwards to any node or these subnets. */

@@ -67,7 +67,7 @@ import org.jspecify.annotations.Nullable;
  * @param dns null for {@link DnsSettings#DEFAULT}
  * @param gateways null if the cluster has never had a gateway
  * @param minFeatureLevel the feature level that an agent must support to enforce this netmap; null for any. A build
- *     that does not support it reads the access policy as empty, which denies inbound connections
+ *     that does not support it reads the access policy as empty, which blocks application traffic
  */
 public record Netmap(
         ClusterId cluster,
@@ -104,7 +104,7 @@ public record Netmap(
         return level != null && level > FeatureLevels.LATEST;
     }
 
-    /** Returns whether this build is too old to enforce this netmap, and therefore denies inbound connections. */
+    /** Returns whether this build is too old to enforce this netmap, and therefore blocks application traffic. */
     public boolean requiresUpgrade() {
         return isUnsupported(minFeatureLevel);
     }
@@ -162,7 +162,7 @@ public record Netmap(
         }
     }
 
-    /** Returns a node's inbound packet filter rules. An empty optional means that all traffic is allowed. */
+    /** Returns a node's packet filter rules. An empty optional means that all traffic is allowed. */
     public Optional<List<FilterRule>> filterRulesFor(Member self) {
         if (spoke != null) {
             return Optional.ofNullable(spoke.filter());

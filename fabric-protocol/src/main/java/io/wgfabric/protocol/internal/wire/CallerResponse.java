@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * The node behind an overlay address.
  *
  * @param revision the state revision on which the response is based
- * @param node absent unless an active node has the address, and the access policy lets it reach the requesting node
+ * @param node absent unless an active node has the address, and the access policy connects it with the requesting node
  * @param ageMillis the time since that node joined; an older connection is from a previous owner of the address
  */
 public record CallerResponse(Revision revision, @Nullable CallingNode node, long ageMillis) {

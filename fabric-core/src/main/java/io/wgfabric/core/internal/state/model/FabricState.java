@@ -52,8 +52,11 @@ public record FabricState(
     /**
      * The history of nodes removed from the cluster. Removed managers are never readmitted. Recently removed nodes are
      * kept for display.
+     *
+     * @param names the names that an operator had assigned to nodes that have since been removed or renamed
      */
-    public record RemovalHistory(TreePMap<NodeId, Revision> managers, TombstoneTable nodes) {}
+    public record RemovalHistory(
+            TreePMap<NodeId, Revision> managers, TombstoneTable nodes, TreePMap<NodeName, Revision> names) {}
 
     public static FabricState empty() {
         return new FabricState(
@@ -63,7 +66,7 @@ public record FabricState(
                 new Keyring(TreePMap.empty(), TreePMap.empty(), SealingKeyState.INITIAL, TreePMap.empty()),
                 TreePMap.empty(),
                 NodeTable.of(List.of()),
-                new RemovalHistory(TreePMap.empty(), TombstoneTable.empty()),
+                new RemovalHistory(TreePMap.empty(), TombstoneTable.empty(), TreePMap.empty()),
                 TreePMap.empty(),
                 AddressAllocator.empty(),
                 IdempotencyTable.empty(),

@@ -4,13 +4,14 @@ import io.wgfabric.peer.internal.netstack.Netstack;
 import java.net.SocketOption;
 
 /**
- * A read-only option of the sockets that one peer has accepted. A TLS socket hides the socket below it, but forwards
+ * A read-only option of the sockets that one peer has accepted, or of those that it has opened.
+ * A TLS socket hides the socket below it, but forwards
  * options. Addresses prove nothing, because the host's network can use the same ones.
  */
-record InboundConnectionOption(OverlaySockets owner) implements SocketOption<Netstack.Connection> {
+record ConnectionOption(OverlaySockets owner, boolean inbound) implements SocketOption<Netstack.Connection> {
     @Override
     public String name() {
-        return "INBOUND_CONNECTION";
+        return "OVERLAY_CONNECTION";
     }
 
     @Override
