@@ -45,7 +45,7 @@ final class ReferencePagesTest {
         return Pattern.compile(regex).matcher(text).results().map(match -> match.group(1));
     }
 
-    private static Stream<String> settingsInJava(String source) {
+    private static Stream<String> settingsInCode(String source) {
         return Stream.of(
                         "(?:\"|env:)(FABRIC_\\w+)",
                         "(?:getenv\\(|putIfAbsent\\(|_VARIABLE =)\\s*\"([A-Z_]+)\"",
@@ -55,14 +55,14 @@ final class ReferencePagesTest {
 
     @Test
     void configurationPageListsExactlyTheVariablesAndPropertiesThatTheProductReads() {
-        Stream<String> inJava = RepositoryFiles.list(ROOT).stream()
+        Stream<String> inCode = RepositoryFiles.list(ROOT).stream()
                 .filter(file -> ROOT.relativize(file)
                         .toString()
-                        .matches("((fabric-\\w+|javalin-adapter)/src/main|deploy)/.*\\.java"))
-                .flatMap(file -> settingsInJava(RepositoryFiles.read(file)));
+                        .matches("((fabric-\\w+|javalin-adapter)/src/main|deploy)/.*\\.(java|go)"))
+                .flatMap(file -> settingsInCode(RepositoryFiles.read(file)));
         Stream<String> inScripts = SCRIPTS.stream()
                 .flatMap(script -> find("\\$\\{?(FABRIC_\\w+)", RepositoryFiles.read(ROOT.resolve(script))));
-        Set<String> read = Stream.concat(inJava, inScripts)
+        Set<String> read = Stream.concat(inCode, inScripts)
                 .filter(name -> !INTERNAL.contains(name))
                 .collect(toCollection(TreeSet::new));
         Set<String> documented =
