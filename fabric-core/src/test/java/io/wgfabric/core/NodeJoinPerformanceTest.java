@@ -284,9 +284,10 @@ class NodeJoinPerformanceTest {
                         "figure: one rule change with %d nodes in a %s topology:"
                                 + " %d signatures, %d bytes to each of %d nodes%n",
                         size, topology.text(), signatures, bytes.getMax(), bytes.getCount());
-                assertEquals(topology == Topology.MESH ? size : 2, bytes.getCount(), "nodes that receive a delta");
+                // The hub and both ends enforce the rule.
+                assertEquals(topology == Topology.MESH ? size : 3, bytes.getCount(), "nodes that receive a delta");
                 // A full netmap is occasionally signed in addition to the delta.
-                assertAtMost(topology == Topology.MESH ? 2 : 4, (double) signatures, "signatures");
+                assertAtMost(topology == Topology.MESH ? 2 : 6, (double) signatures, "signatures");
                 assertAtMost(800, bytes.getMax(), "delta bytes per node");
             }
         }
