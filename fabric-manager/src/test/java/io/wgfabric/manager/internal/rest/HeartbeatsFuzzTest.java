@@ -89,6 +89,9 @@ final class HeartbeatsFuzzTest extends FuzzTestBase {
 
     @Override
     protected List<String> seeds() {
+        // Some seeds are accepted only once.
+        stopManager();
+        startManager();
         List<String> seeds = new ArrayList<>();
         HEARTBEAT_FIELDS.lines().forEach(fields -> seeds.add(seed("POST /v1/heartbeat", heartbeatWith(fields))));
         seeds.add(seed("POST /v1/join", sample("POST /v1/join").replaceFirst("(?<=token\":\")[^\"]+", "{token}")));
