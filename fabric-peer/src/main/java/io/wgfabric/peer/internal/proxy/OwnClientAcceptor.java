@@ -32,10 +32,13 @@ final class OwnClientAcceptor {
     }
 
     private final ServerSocket listener;
+    private final int batchWaitMillis;
     private final ClientLister lister;
     private final Map<SocketAddress, Socket> pending = new HashMap<>();
 
-    OwnClientAcceptor(ServerSocket listener, ClientLister lister) {
+    /** @param batchWaitMillis how long a batch waits for one more connection, at least 1. A delayed thread may end it early */
+    OwnClientAcceptor(ServerSocket listener, int batchWaitMillis, ClientLister lister) {
+        this.batchWaitMillis = batchWaitMillis;
         this.listener = listener;
         this.lister = lister;
     }
@@ -59,7 +62,7 @@ final class OwnClientAcceptor {
     private void fillBatch() throws IOException {
         try {
             for (int i = 0; i < MAX_BATCH; i++) {
-                listener.setSoTimeout(i == 0 ? 0 : 1);
+                listener.setSoTimeout(i == 0 ? 0 : batchWaitMillis);
                 Socket socket = listener.accept();
                 Optional.ofNullable(pending.put(socket.getRemoteSocketAddress(), socket))
                         .ifPresent(ProxyServer::reset);

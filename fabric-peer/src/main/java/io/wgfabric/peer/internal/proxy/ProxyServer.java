@@ -57,7 +57,7 @@ public final class ProxyServer implements Closeable {
     synchronized InetSocketAddress bindPrivateHttp(SocketProvider overlay, OwnClientAcceptor.ClientLister lister)
             throws IOException {
         ServerSocket listener = listen(SocketProvider.HOST, new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
-        var acceptor = new OwnClientAcceptor(listener, lister);
+        var acceptor = new OwnClientAcceptor(listener, /* batchWaitMillis= */ 1, lister);
         var handler = HttpProxyHandler.forThisProcess(overlay);
         return addLoop(listener, () -> acceptor.acceptBatch(socket -> serve(SocketProvider.HOST, socket, handler)));
     }

@@ -15,6 +15,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 final class OwnClientAcceptorTest extends ProxyTestBase {
+    /** Keeps all waiting connections in one batch, even on a busy host. */
+    private static final int BATCH_WAIT_MILLIS = 2_000;
+
     @Test
     void sharesListingsAndRetriesMisses() throws IOException {
         var address = (InetSocketAddress) target.getLocalSocketAddress();
@@ -26,7 +29,8 @@ final class OwnClientAcceptorTest extends ProxyTestBase {
         var listings = new AtomicInteger();
         List<SocketAddress> accepted = new ArrayList<>();
 
-        new OwnClientAcceptor(target, unused -> listings.incrementAndGet() < 3 ? Set.of() : Set.of(own))
+        new OwnClientAcceptor(
+                        target, BATCH_WAIT_MILLIS, unused -> listings.incrementAndGet() < 3 ? Set.of() : Set.of(own))
                 .acceptBatch(socket -> accepted.add(register(socket).getRemoteSocketAddress()));
 
         assertEquals(List.of(own), accepted);
@@ -43,7 +47,7 @@ final class OwnClientAcceptorTest extends ProxyTestBase {
         Socket own = register(new Socket(LOOPBACK, port, LOOPBACK, endpoint.getPort()));
         List<Socket> accepted = new ArrayList<>();
 
-        new OwnClientAcceptor(target, unused -> Set.of(endpoint)).acceptBatch(accepted::add);
+        new OwnClientAcceptor(target, BATCH_WAIT_MILLIS, unused -> Set.of(endpoint)).acceptBatch(accepted::add);
 
         assertEquals(1, accepted.size());
         pass(own, register(accepted.get(0)), "own");
