@@ -81,9 +81,10 @@ func FuzzPacket(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte) {
 		// The port is not open, so it sends nothing.
 		var port sharedPort
-		port.divert([][]byte{data}, agent, agent)
-		isWireGuard := len(data) < 4 || bytes.Equal(data[1:4], []byte{0, 0, 0})
-		if kept := port.divert([][]byte{data}, stranger, agent); (len(kept) == 1) != isWireGuard {
+		port.divert([][]byte{data}, agent, portSharing{Agent: agent.Port()})
+		isCheck := bytes.HasPrefix(data[min(8, len(data)):], bytes.Repeat([]byte{0xff}, 8))
+		isWireGuard := len(data) < 4 || bytes.Equal(data[1:4], []byte{0, 0, 0}) && !isCheck
+		if kept := port.divert([][]byte{data}, stranger, portSharing{Agent: agent.Port()}); (len(kept) == 1) != isWireGuard {
 			t.Error("the datagram went to the wrong receiver")
 		}
 

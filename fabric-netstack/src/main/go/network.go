@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"gvisor.dev/gvisor/pkg/buffer"
 	"gvisor.dev/gvisor/pkg/tcpip"
 	"gvisor.dev/gvisor/pkg/tcpip/adapters/gonet"
 	"gvisor.dev/gvisor/pkg/tcpip/header"
@@ -33,8 +34,9 @@ type config struct {
 	Routes    []struct { // the first match applies
 		Destination netip.Prefix
 		Slot        int
+		MTU         uint32 // 0 for that of the link
 	}
-	SharedPorts []struct{ WireGuard, Agent uint16 }
+	SharedPorts []portSharing
 	Listeners   []uint16
 	Access      access
 }
@@ -44,7 +46,7 @@ func (c *config) isValid() bool {
 		return false
 	}
 	for _, route := range c.Routes {
-		if !route.Destination.IsValid() || !isSlot(route.Slot) {
+		if !route.Destination.IsValid() || !isSlot(route.Slot) || 0 < route.MTU && route.MTU < minRouteMTU {
 			return false
 		}
 	}
@@ -57,11 +59,12 @@ func isSlot(slot int) bool { return 0 <= slot && slot < slotCount }
 // survive a move between them.
 type network struct {
 	*channel.Endpoint
-	stack   *stack.Stack
-	config  atomic.Pointer[config]
-	tunnels [slotCount]atomic.Pointer[tunnel]
-	denials denials
-	budget  *budget
+	stack      *stack.Stack
+	config     atomic.Pointer[config]
+	tunnels    [slotCount]atomic.Pointer[tunnel]
+	denials    denials
+	budget     *budget
+	fragmenter *fragmenter
 
 	mu         sync.Mutex
 	sequence   int64 // of the current configuration
@@ -79,6 +82,7 @@ func newNetwork(budgetBytes int) (*network, error) {
 			HandleLocal:        true,
 		}),
 		budget:     newBudget(budgetBytes),
+		fragmenter: newFragmenter(),
 		backlogs:   map[uint16]chan *stream{},
 		streams:    map[*stream]struct{}{},
 		udpSockets: map[uint16]*gonet.UDPConn{},
@@ -132,7 +136,7 @@ func (n *network) configure(next *config, sequence int64) error {
 	var routes []tcpip.Route
 	for _, route := range next.Routes {
 		prefix := tcpip.AddressWithPrefix{Address: fromAddr(route.Destination.Addr()), PrefixLen: route.Destination.Bits()}
-		routes = append(routes, tcpip.Route{Destination: prefix.Subnet(), NIC: nic})
+		routes = append(routes, tcpip.Route{Destination: prefix.Subnet(), NIC: nic, MTU: route.MTU})
 	}
 	n.stack.SetRouteTable(routes)
 
@@ -168,22 +172,28 @@ func (n *network) MTU() uint32 { return n.config.Load().MTU }
 func (n *network) WritePackets(packets stack.PacketBufferList) (int, tcpip.Error) {
 	for _, packet := range packets.AsSlice() {
 		view := packet.ToView()
-		if t := n.route(destinationOf(view.AsSlice())); t != nil {
+		switch t, mtu := n.route(destinationOf(view.AsSlice())); {
+		case t == nil:
+			view.Release()
+		case mtu == 0 || view.Size() <= mtu:
 			t.enqueue(view)
-		} else {
+		default:
+			for _, fragment := range n.fragmenter.split(view.AsSlice(), mtu) {
+				t.enqueue(buffer.NewViewWithData(fragment))
+			}
 			view.Release()
 		}
 	}
 	return packets.Len(), nil
 }
 
-func (n *network) route(destination netip.Addr) *tunnel {
+func (n *network) route(destination netip.Addr) (t *tunnel, mtu int) {
 	for _, route := range n.config.Load().Routes {
 		if route.Destination.Contains(destination) {
-			return n.tunnels[route.Slot].Load()
+			return n.tunnels[route.Slot].Load(), int(route.MTU)
 		}
 	}
-	return nil
+	return nil, 0
 }
 
 func (n *network) statistics() map[string]any {

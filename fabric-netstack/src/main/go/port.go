@@ -1,7 +1,9 @@
 package main
 
 import (
+	"encoding/binary"
 	"errors"
+	"math"
 	"net"
 	"net/netip"
 	"slices"
@@ -53,7 +55,7 @@ func (p *sharedPort) receiver(socket *net.UDPConn, port uint16) conn.ReceiveFunc
 				return 0, err
 			}
 			// Any other error concerns one datagram, but would make WireGuard stop receiving.
-			pending = p.divert(pending, sender, p.agentOf(port))
+			pending = p.divert(pending, sender, p.sharingOf(port))
 		}
 		endpoint := &conn.StdNetEndpoint{AddrPort: sender}
 		for ; count < len(buffers) && len(pending) > 0; count++ {
@@ -63,21 +65,35 @@ func (p *sharedPort) receiver(socket *net.UDPConn, port uint16) conn.ReceiveFunc
 	}
 }
 
-func (p *sharedPort) agentOf(port uint16) netip.AddrPort {
+// portSharing states which datagrams at a WireGuard port go to the agent, in addition to those that are always for it.
+type portSharing struct {
+	WireGuard, Agent uint16
+	Diverted         []netip.AddrPort // the senders of those datagrams
+}
+
+func (p *sharedPort) sharingOf(port uint16) portSharing {
 	for _, shared := range p.config().SharedPorts {
 		if shared.WireGuard == port {
-			return netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), shared.Agent)
+			return shared
 		}
 	}
-	return netip.AddrPort{}
+	return portSharing{}
+}
+
+// isForAgent reports whether a datagram cannot be a WireGuard message, whose reserved bytes are zero and whose counter
+// never has all bits set (WireGuard paper, sections 5.4 and 6.1). Connectivity checks use that counter.
+func isForAgent(datagram []byte) bool {
+	return len(datagram) >= 4 && [3]byte(datagram[1:]) != [3]byte{} ||
+		len(datagram) >= 16 && binary.LittleEndian.Uint64(datagram[8:]) == math.MaxUint64
 }
 
 // divert forwards the datagrams from and for the agent, and returns WireGuard's.
-func (p *sharedPort) divert(batch [][]byte, sender, agent netip.AddrPort) [][]byte {
+func (p *sharedPort) divert(batch [][]byte, sender netip.AddrPort, sharing portSharing) [][]byte {
 	if sender.Addr().Is4In6() {
 		return nil
 	}
 	var diverted [][]byte
+	agent := netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), sharing.Agent)
 	destination := agent
 	batch = slices.DeleteFunc(batch, func(datagram []byte) bool {
 		switch {
@@ -85,8 +101,7 @@ func (p *sharedPort) divert(batch [][]byte, sender, agent netip.AddrPort) [][]by
 			// The agent batches only datagrams with the same destination.
 			destination = parseEndpoint(datagram)
 			diverted = append(diverted, datagram[endpointBytes:])
-		case len(datagram) >= 4 && [3]byte(datagram[1:]) != [3]byte{}:
-			// These bytes are zero in every WireGuard message (WireGuard paper, section 5.4).
+		case isForAgent(datagram) || slices.Contains(sharing.Diverted, sender):
 			diverted = append(diverted, append(appendEndpoint(nil, sender), datagram...))
 		default:
 			return false

@@ -54,13 +54,13 @@ func TestPortSeparatesTheAgentsDatagramsFromWireGuards(t *testing.T) {
 	check, wireGuard := []byte{0, 1, 0, 0}, []byte{4, 0, 0, 0}
 	encapsulated := append(appendEndpoint(nil, peer), check...)
 
-	if kept := port.divert([][]byte{check, wireGuard}, peer, agent); len(kept) != 1 || !bytes.Equal(kept[0], wireGuard) {
+	if kept := port.divert([][]byte{check, wireGuard}, peer, portSharing{Agent: agent.Port()}); len(kept) != 1 || !bytes.Equal(kept[0], wireGuard) {
 		t.Errorf("WireGuard got %v", kept)
 	}
 	expectDatagrams(t, agentSocket, encapsulated)
 
 	// Only the agent can send from the port.
-	port.divert([][]byte{append(appendEndpoint(nil, peer), "other"...)}, peer, agent)
-	port.divert([][]byte{encapsulated}, agent, agent)
+	port.divert([][]byte{append(appendEndpoint(nil, peer), "other"...)}, peer, portSharing{Agent: agent.Port()})
+	port.divert([][]byte{encapsulated}, agent, portSharing{Agent: agent.Port()})
 	expectDatagrams(t, peerSocket, check)
 }

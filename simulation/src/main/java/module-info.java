@@ -4,6 +4,7 @@ open module io.wgfabric.simulation {
     requires transitive tools.jackson.databind;
     requires io.wgfabric.protocol;
     requires com.github.dockerjava.api;
+    requires com.sun.jna;
     requires java.logging;
     requires java.net.http;
     requires org.opentest4j;

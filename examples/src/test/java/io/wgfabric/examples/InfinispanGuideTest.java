@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.protocol.internal.BuildVersion;
-import io.wgfabric.simulation.internal.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.internal.machine.Await;
+import io.wgfabric.simulation.internal.machine.JavaCommandLineBuilder;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -3,8 +3,8 @@ package io.wgfabric.examples;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.simulation.internal.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
+import io.wgfabric.simulation.internal.machine.JavaCommandLineBuilder;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,6 +1,6 @@
 package io.wgfabric.lab;
 
-import io.wgfabric.simulation.internal.cluster.JavaCommandLineBuilder;
+import io.wgfabric.simulation.internal.machine.JavaCommandLineBuilder;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;

@@ -3,8 +3,8 @@ package io.wgfabric.lab;
 import static io.wgfabric.simulation.internal.machine.ExternalCommandRunner.args;
 
 import io.wgfabric.simulation.TestClusterException;
-import io.wgfabric.simulation.internal.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
+import io.wgfabric.simulation.internal.machine.JavaCommandLineBuilder;
 import io.wgfabric.simulation.internal.machine.TestFileUtils;
 import java.io.IOException;
 import java.io.OutputStream;

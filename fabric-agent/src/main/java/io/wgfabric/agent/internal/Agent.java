@@ -119,6 +119,7 @@ public final class Agent implements AgentLauncher.RunningAgent {
         loop = new ReconcileLoop(
                 store, identity, client, receiver, reporter, rotator, tunnel, host, gateway, networks, routing, paths,
                 scheduler, executor, clock);
+        receiver.setRelayRefreshListener(paths::verifyRelays);
         receiver.setProbeListener(new ProbeRunner(client, receiver, reporter, loop, host)::start);
     }
 

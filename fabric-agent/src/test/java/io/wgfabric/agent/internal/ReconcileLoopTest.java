@@ -11,6 +11,7 @@ import io.wgfabric.agent.internal.firewall.DropReason;
 import io.wgfabric.agent.internal.firewall.PacketFilterStatus;
 import io.wgfabric.agent.internal.host.HostNetwork;
 import io.wgfabric.agent.internal.host.PortSharing;
+import io.wgfabric.agent.internal.host.SharedPorts;
 import io.wgfabric.agent.internal.system.AgentClock;
 import io.wgfabric.agent.internal.system.ReconcileScheduler;
 import io.wgfabric.agent.internal.wireguard.FakeWireGuardBackend;
@@ -418,7 +419,7 @@ class ReconcileLoopTest {
         }
 
         @Override
-        public String sharePorts(Map<Integer, Integer> ports) {
+        public String sharePorts(SharedPorts ports) {
             run(Step.SHARE_PORTS);
             return portSharingError;
         }

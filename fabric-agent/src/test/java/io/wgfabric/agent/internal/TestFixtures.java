@@ -112,7 +112,8 @@ public final class TestFixtures {
                 initiator ? keepaliveSeconds : 0,
                 PresharedKey.NONE,
                 PresharedKey.NONE,
-                false);
+                false,
+                0);
     }
 
     /** Returns the paths of a node whose pairs all have traffic, for which the keepalive stands in. */
@@ -122,7 +123,7 @@ public final class TestFixtures {
                 .filter(peer -> netmap.hasTunnel(self, peer))
                 .collect(Collectors.toMap(Member::id, peer -> {
                     boolean usesSpare = self.preparesSpare() || self.usesSpare() || peer.usesSpare();
-                    return new PeerPath(proxy, usesSpare ? proxy : null, true, 25);
+                    return new PeerPath(proxy, usesSpare ? proxy : null, true, 25, 0);
                 }));
     }
 }

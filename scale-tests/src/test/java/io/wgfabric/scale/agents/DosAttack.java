@@ -4,9 +4,9 @@ import static io.wgfabric.scale.agents.DosAttackerMain.NO_FILE;
 
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.simulation.internal.cluster.ClusterDriver;
-import io.wgfabric.simulation.internal.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.internal.machine.Await;
 import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
+import io.wgfabric.simulation.internal.machine.JavaCommandLineBuilder;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

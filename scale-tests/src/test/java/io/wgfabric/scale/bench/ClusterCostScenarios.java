@@ -50,7 +50,7 @@ final class ClusterCostScenarios {
         try (ClusterDriver cluster = build.cluster(MANAGERS).withRoutedNetwork().start()) {
             results.accept(
                     ConnectivityMetric.CONCURRENT_START, startAtOnce(cluster, BenchmarkRun.intOption("peers", 30)));
-            Map<NodeDriver, Usage> usage = measureIdle(cluster);
+            Map<NodeDriver, Usage> usage = measureUsage(cluster);
             results.accept(ConnectivityMetric.IDLE_PACKETS, 60 * mean(usage, cluster.peers(), Usage::packets));
             results.accept(ConnectivityMetric.IDLE_KILOBYTES, 60 * mean(usage, cluster.peers(), Usage::bytes) / 1e3);
             results.accept(ConnectivityMetric.IDLE_PEER_CPU, 100 * mean(usage, cluster.peers(), Usage::cpuSeconds));
@@ -74,24 +74,18 @@ final class ClusterCostScenarios {
     private static double idlePackets(BenchmarkedBuild build, int count) {
         try (ClusterDriver cluster = build.cluster(MANAGERS).withRoutedNetwork().start()) {
             List<NodeDriver> peers = cluster.addPeers(count, cluster.peerToken(), List.of());
-            return 60 * mean(measureIdle(cluster), peers, Usage::packets);
+            return 60 * mean(measureUsage(cluster), peers, Usage::packets);
         }
     }
 
     /** Measures the joins, the idle cluster, a policy change and a key rotation, in this order. */
     static void large(BenchmarkedBuild build, ObjDoubleConsumer<ConnectivityMetric> results) {
-        String engine = System.getProperty("bench.engine", "docker").toUpperCase(Locale.ROOT);
         long startNanos = System.nanoTime();
-        try (ClusterDriver cluster = build.cluster(MANAGERS)
-                .withRoutedNetwork()
-                .withEngine(FabricCluster.Engine.valueOf(engine))
-                .start()) {
-            cluster.managers().forEach(manager -> manager.setCpuWeight(MANAGER_WEIGHT));
-            List<NodeDriver> peers =
-                    cluster.addPeers(BenchmarkRun.intOption("large", 100), cluster.peerToken(), List.of());
+        try (ClusterDriver cluster = startLarge(build)) {
+            List<NodeDriver> peers = cluster.peers();
             results.accept(ConnectivityMetric.LARGE_JOIN, seconds(Durations.since(startNanos)));
 
-            Map<NodeDriver, Usage> usage = measureIdle(cluster);
+            Map<NodeDriver, Usage> usage = measureUsage(cluster);
             results.accept(ConnectivityMetric.IDLE_PACKETS_BRIDGED, 60 * mean(usage, peers, Usage::packets));
             double cpuSeconds =
                     usage.values().stream().mapToDouble(Usage::cpuSeconds).sum();
@@ -104,6 +98,22 @@ final class ClusterCostScenarios {
                 Duration rotation = Durations.measure(() -> cluster.rotateKeys(peers.get(0)));
                 results.accept(ConnectivityMetric.LARGE_ROTATION, seconds(rotation));
             }
+        }
+    }
+
+    static ClusterDriver startLarge(BenchmarkedBuild build) {
+        String engine = System.getProperty("bench.engine", "docker").toUpperCase(Locale.ROOT);
+        ClusterDriver cluster = build.cluster(MANAGERS)
+                .withRoutedNetwork()
+                .withEngine(FabricCluster.Engine.valueOf(engine))
+                .start();
+        try {
+            cluster.managers().forEach(manager -> manager.setCpuWeight(MANAGER_WEIGHT));
+            var unused = cluster.addPeers(BenchmarkRun.intOption("large", 100), cluster.peerToken(), List.of());
+            return cluster;
+        } catch (RuntimeException e) {
+            cluster.close();
+            throw e;
         }
     }
 
@@ -159,7 +169,7 @@ final class ClusterCostScenarios {
     }
 
     /** The counters of a node's underlay interface and processes: totals in a snapshot, otherwise rates per second. */
-    private record Usage(long nanos, double packets, double bytes, double cpuSeconds, double residentMib) {
+    record Usage(long nanos, double packets, double bytes, double cpuSeconds, double residentMib, double anonymousMib) {
         static Usage snapshot(NodeDriver node) {
             List<ProcessResourceUsage> processes = node.processUsage();
             double cpuSeconds = processes.stream()
@@ -169,6 +179,10 @@ final class ClusterCostScenarios {
             double residentMib = processes.stream()
                     .filter(process -> process.name().equals("java"))
                     .mapToDouble(process -> process.residentKib() / 1024.0)
+                    .sum();
+            double anonymousMib = processes.stream()
+                    .filter(process -> !HARNESS_PROGRAMS.contains(process.name()))
+                    .mapToDouble(process -> process.anonymousKib() / 1024.0)
                     .sum();
             // The fields are the received bytes and packets, six others, then the sent bytes and packets.
             double[] counters = node.runChecked("cat", "/proc/net/dev")
@@ -181,7 +195,12 @@ final class ClusterCostScenarios {
                     .mapToDouble(Double::parseDouble)
                     .toArray();
             return new Usage(
-                    System.nanoTime(), counters[1] + counters[9], counters[0] + counters[8], cpuSeconds, residentMib);
+                    System.nanoTime(),
+                    counters[1] + counters[9],
+                    counters[0] + counters[8],
+                    cpuSeconds,
+                    residentMib,
+                    anonymousMib);
         }
 
         Usage rateSince(Usage before) {
@@ -191,11 +210,12 @@ final class ClusterCostScenarios {
                     (packets - before.packets) / elapsed,
                     (bytes - before.bytes) / elapsed,
                     (cpuSeconds - before.cpuSeconds) / elapsed,
-                    residentMib);
+                    residentMib,
+                    anonymousMib);
         }
     }
 
-    private static Map<NodeDriver, Usage> measureIdle(ClusterDriver cluster) {
+    static Map<NodeDriver, Usage> measureUsage(ClusterDriver cluster) {
         Await.sleep(warmup());
         Map<NodeDriver, Usage> usage = new LinkedHashMap<>(cluster.mapNodes(Usage::snapshot));
         Await.sleep(Duration.ofSeconds(BenchmarkRun.intOption("seconds", 120)));
@@ -207,7 +227,7 @@ final class ClusterCostScenarios {
         return usage;
     }
 
-    private static double mean(Map<NodeDriver, Usage> usage, List<NodeDriver> nodes, ToDoubleFunction<Usage> figure) {
+    static double mean(Map<NodeDriver, Usage> usage, List<NodeDriver> nodes, ToDoubleFunction<Usage> figure) {
         return usage.entrySet().stream()
                 .filter(entry -> nodes.contains(entry.getKey()))
                 .mapToDouble(entry -> figure.applyAsDouble(entry.getValue()))

@@ -17,17 +17,17 @@ import java.util.function.ObjDoubleConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures what idle nodes cost and how fast paths come up and fail over, and compares each {@link ConnectivityMetric}
+ * Measures what idle and busy nodes cost and how fast paths come up and fail over, and compares each {@link ConnectivityMetric}
  * with its target and with another {@link BenchmarkedBuild}. The builds take turns, and each figure is the median of
  * all its samples. Nodes are observed only from outside, so any two builds can be compared. Requires root, nft, ping
  * and iperf3.
  *
  * <ul>
- *   <li>{@code -Dbench.scenarios=idle,sizes,large,failover,first-packet,relay}: the scenarios to run
+ *   <li>{@code -Dbench.scenarios=idle,sizes,large,mesh,sweep,restart,failover,first-packet,relay}: the scenarios to run
  *   <li>{@code -Dbench.rounds=5}: the number of clusters per scenario and build
- *   <li>{@code -Dbench.peers=30}: the peers in the scenario {@code idle}
- *   <li>{@code -Dbench.small=10}, {@code -Dbench.large=100}: the peers in {@code sizes}; the latter also in {@code large}
- *   <li>{@code -Dbench.engine=docker}: where {@code large} runs, {@code docker} or {@code netns}. Docker needs each
+ *   <li>{@code -Dbench.peers=30}: the peers in the scenarios {@code idle} and {@code mesh}
+ *   <li>{@code -Dbench.small=10}, {@code -Dbench.large=100}: the peers in {@code sizes}; the latter also in {@code large} and {@code sweep}
+ *   <li>{@code -Dbench.engine=docker}: where those two run, {@code docker} or {@code netns}. Docker needs each
  *       build's images, and the limits that {@code .ci/containers} raises.
  *   <li>{@code -Dbench.warmup=45}, {@code -Dbench.seconds=120}: how many seconds after the last join an idle
  *       measurement starts, and how long it takes
@@ -44,6 +44,9 @@ public final class ConnectivityBenchmark {
         SCENARIOS.put("idle", ClusterCostScenarios::idle);
         SCENARIOS.put("sizes", ClusterCostScenarios::sizes);
         SCENARIOS.put("large", ClusterCostScenarios::large);
+        SCENARIOS.put("mesh", BusyMeshScenarios::mesh);
+        SCENARIOS.put("sweep", BusyMeshScenarios::sweep);
+        SCENARIOS.put("restart", PathScenarios::restart);
         SCENARIOS.put("failover", PathScenarios::failover);
         SCENARIOS.put("first-packet", PathScenarios::firstPacket);
         SCENARIOS.put("relay", PathScenarios::relay);
@@ -110,7 +113,7 @@ public final class ConnectivityBenchmark {
         MarkdownTable table = new MarkdownTable("metric (median)", CURRENT, BASELINE, "ratio", "target", "result");
         for (ConnectivityMetric metric : samples.keySet()) {
             List<Double> current = samples(metric, CURRENT);
-            List<Double> baseline = samples(metric.baseline(), BASELINE);
+            List<Double> baseline = samples(metric, BASELINE);
             double median = BenchmarkRun.median(current);
             addRow(table, metric.label, median, BenchmarkRun.median(baseline), metric.target);
             if (ConnectivityMetric.OUTAGES.contains(metric)) {

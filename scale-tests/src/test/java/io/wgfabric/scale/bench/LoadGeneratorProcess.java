@@ -1,7 +1,7 @@
 package io.wgfabric.scale.bench;
 
-import io.wgfabric.simulation.internal.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
+import io.wgfabric.simulation.internal.machine.JavaCommandLineBuilder;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.Writer;

@@ -1,9 +1,11 @@
 package io.wgfabric.scale.bench;
 
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.net.Address;
 import io.wgfabric.simulation.internal.cluster.ClusterDriver;
 import io.wgfabric.simulation.internal.cluster.NodeDriver;
 import io.wgfabric.simulation.internal.machine.Await;
+import io.wgfabric.simulation.internal.machine.Durations;
 import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.internal.machine.TestFileUtils;
 import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
@@ -140,6 +142,22 @@ final class PathScenarios {
         }
     }
 
+    /** Starts an agent whose host has lost its interfaces, as in a reboot. */
+    static void restart(BenchmarkedBuild build, ObjDoubleConsumer<ConnectivityMetric> results) {
+        try (ClusterDriver cluster = build.cluster(1).withRoutedNetwork().start()) {
+            List<NodeDriver> peers = addPeers(cluster, 2, number -> lanHost(cluster, number));
+            NodeDriver peer = peers.get(1);
+            Address target = peers.get(0).v4();
+            var unused = peer.machine().awaitPing(target);
+            for (int trial = 0; trial < TRIALS; trial++) {
+                peer.host().powerOff();
+                Duration elapsed =
+                        Durations.measure(peer::relaunch).plus(peer.machine().awaitPing(target));
+                results.accept(ConnectivityMetric.RESTART, elapsed.toMillis() / 1e3);
+            }
+        }
+    }
+
     private static double pingSeconds(NodeDriver from, NodeDriver to, int timeoutSeconds) {
         Matcher reply = ROUND_TRIP.matcher(
                 from.run("ping", "-nc1", "-W" + timeoutSeconds, to.v4().toString())
@@ -161,12 +179,11 @@ final class PathScenarios {
 
             addRules(router, "relay", between(sender, receiver), "drop");
             measureThroughput(sender, receiver, ConnectivityMetric.UDP_RELAY, results);
-            if (build.name().equals(BenchmarkedBuild.CURRENT)) {
-                blockUdp(router, sender);
-                measureThroughput(sender, receiver, ConnectivityMetric.TLS_RELAY_ONE, results);
-                blockUdp(router, receiver);
-                measureThroughput(sender, receiver, ConnectivityMetric.TLS_RELAY_BOTH, results);
-            }
+
+            blockUdp(router, sender);
+            measureThroughput(sender, receiver, ConnectivityMetric.TLS_RELAY_ONE, results);
+            blockUdp(router, receiver);
+            measureThroughput(sender, receiver, ConnectivityMetric.TLS_RELAY_BOTH, results);
         }
     }
 

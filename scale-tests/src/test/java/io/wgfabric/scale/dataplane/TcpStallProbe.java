@@ -16,13 +16,12 @@ import java.util.concurrent.locks.LockSupport;
  * Measures pauses in a TCP stream between two nodes. The sender writes small chunks at a steady rate, so
  * the receiver can measure stalls to the millisecond; iperf3 resolves only tenths of a second.
  *
- * <p>The commands are {@code listen}, {@code send ADDRESS}, {@code chunks}, which counts those received in order, and
+ * <p>The commands are {@code listen CHUNK_BYTES}, {@code send ADDRESS CHUNK_BYTES}, {@code chunks}, which counts those received in order, and
  * {@code stall}, which returns the longest stall in milliseconds since its previous call.
  */
 public final class TcpStallProbe extends Probe {
     static final int PORT = 9_998;
 
-    private static final int CHUNK_BYTES = 1_000;
     private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
     private long lastArrivalNanos = System.nanoTime();
@@ -38,13 +37,13 @@ public final class TcpStallProbe extends Probe {
         switch (words[0]) {
             case "listen" -> {
                 ServerSocket server = own(sockets.listen(new InetSocketAddress(PORT)));
-                start(() -> read(own(server.accept())));
+                start(() -> read(own(server.accept()), Integer.parseInt(words[1])));
             }
             case "send" -> {
                 Socket socket = own(sockets.newSocket());
                 socket.setTcpNoDelay(true);
                 socket.connect(new InetSocketAddress(words[1], PORT), (int) Await.DEFAULT_TIMEOUT.toMillis());
-                start(() -> send(socket.getOutputStream()));
+                start(() -> send(socket.getOutputStream(), Integer.parseInt(words[2])));
             }
             case "chunks" -> {
                 return Long.toString(chunks);
@@ -57,8 +56,8 @@ public final class TcpStallProbe extends Probe {
         return "";
     }
 
-    private static void send(OutputStream out) throws IOException {
-        ByteBuffer chunk = ByteBuffer.allocate(CHUNK_BYTES);
+    private static void send(OutputStream out, int chunkBytes) throws IOException {
+        ByteBuffer chunk = ByteBuffer.allocate(chunkBytes);
         long startNanos = System.nanoTime();
         for (long sequence = 0; true; sequence++) {
             LockSupport.parkNanos(startNanos + sequence * INTERVAL_NANOS - System.nanoTime());
@@ -82,9 +81,9 @@ public final class TcpStallProbe extends Probe {
         lastArrivalNanos = now;
     }
 
-    private void read(Socket socket) throws IOException {
-        ByteBuffer chunk = ByteBuffer.allocate(CHUNK_BYTES);
-        while (socket.getInputStream().readNBytes(chunk.array(), 0, CHUNK_BYTES) == CHUNK_BYTES) {
+    private void read(Socket socket, int chunkBytes) throws IOException {
+        ByteBuffer chunk = ByteBuffer.allocate(chunkBytes);
+        while (socket.getInputStream().readNBytes(chunk.array(), 0, chunkBytes) == chunkBytes) {
             recordArrival(chunk.getLong(0));
         }
     }

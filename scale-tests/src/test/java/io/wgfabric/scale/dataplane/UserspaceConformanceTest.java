@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.scale.support.NamespaceTestBase;
-import io.wgfabric.simulation.internal.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.internal.cluster.JoinToken;
 import io.wgfabric.simulation.internal.cluster.NodeDriver;
 import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
+import io.wgfabric.simulation.internal.machine.JavaCommandLineBuilder;
 import io.wgfabric.simulation.internal.machine.TestFileUtils;
 import io.wgfabric.simulation.internal.netns.NamespaceNetwork;
 import io.wgfabric.simulation.internal.netns.NamespaceTestHost;

@@ -29,7 +29,7 @@ final class ImpersonationTest extends NamespaceTestBase {
     print "\\n";
     while (defined recv(S, $packet, 2000, 0)) {
       $hex = unpack('H*', substr($packet, 28));
-      print "$hex\\n" if substr($packet, 12, 4) eq inet_aton($ARGV[0]) && $hex =~ /^0001....2112a442/;
+      print "$hex\\n" if substr($packet, 12, 4) eq inet_aton($ARGV[0]) && $hex =~ /^.{32}0001....2112a442/;
     }
     """;
 
@@ -63,7 +63,7 @@ final class ImpersonationTest extends NamespaceTestBase {
         NamespaceTestHost stranger = addHost("stranger");
         stranger.nft("""
     table inet lab-all { chain in { type filter hook input priority 0; udp sport 51820 counter; }; }
-    table inet lab-checks { chain in { type filter hook input priority 0; udp sport 51820 @th,64,16 1 counter; }; }
+    table inet lab-checks { chain in { type filter hook input priority 0; udp sport 51820 @th,192,16 1 counter; }; }
     """);
 
         List<String> checks = TestFileUtils.read(recording, 0).strip().lines().toList();

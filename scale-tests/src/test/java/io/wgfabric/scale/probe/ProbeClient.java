@@ -1,9 +1,9 @@
 package io.wgfabric.scale.probe;
 
 import io.wgfabric.simulation.TestClusterException;
-import io.wgfabric.simulation.internal.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.internal.machine.Await;
 import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
+import io.wgfabric.simulation.internal.machine.JavaCommandLineBuilder;
 import io.wgfabric.simulation.internal.machine.LocalTestHost;
 import java.io.BufferedReader;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.wgfabric.scale.userspace;
 
-import io.wgfabric.simulation.internal.cluster.JavaCommandLineBuilder;
 import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
+import io.wgfabric.simulation.internal.machine.JavaCommandLineBuilder;
 import io.wgfabric.simulation.internal.machine.TestFileUtils;
 import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import java.nio.file.Files;

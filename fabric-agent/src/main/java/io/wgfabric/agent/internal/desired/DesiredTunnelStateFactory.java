@@ -132,6 +132,7 @@ public final class DesiredTunnelStateFactory {
                 path.keepaliveSeconds(),
                 psk.apply(InterfaceSlot.MAIN),
                 psk.apply(InterfaceSlot.SPARE),
-                !member.endpoints().isFixed());
+                !member.endpoints().isFixed(),
+                path.mtu());
     }
 }

@@ -31,6 +31,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -163,7 +164,7 @@ public final class RouteConfigFactory {
     private Set<Endpoint> managerEndpoints(Netmap netmap, Member self, Collection<String> managers) {
         Set<Endpoint> endpoints = new TreeSet<>();
         for (String manager : nextHops(managers)) {
-            endpoints.addAll(parseLiteral(manager).map(Set::of).orElse(resolved.getOrDefault(manager, Set.of())));
+            endpoints.addAll(endpointsOf(manager));
         }
         for (Member member : netmap.members()) {
             if (member.role() == NodeRole.MGMT && member.api() != null) {
@@ -174,6 +175,19 @@ public final class RouteConfigFactory {
         endpoints.removeIf(endpoint -> netmap.isOverlayAddress(endpoint.address())
                 || self.endpoints().addresses().contains(endpoint.address()));
         return endpoints;
+    }
+
+    private Set<Endpoint> endpointsOf(String nextHop) {
+        return parseLiteral(nextHop).map(Set::of).orElse(resolved.getOrDefault(nextHop, Set.of()));
+    }
+
+    /** Returns the addresses from which this host would now connect to the managers or their proxy. Does not block. */
+    public Set<Address> sourceAddresses(Collection<String> managers) {
+        return nextHops(managers).stream()
+                .flatMap(hop -> endpointsOf(hop).stream())
+                .flatMap(hop -> UnderlayAddressFinder.route(hop.address().toInetAddress(), hop.port()).stream())
+                .map(route -> Address.of(route.source()))
+                .collect(Collectors.toSet());
     }
 
     /** Resolves the names of the managers or their proxy. Blocks; a name that fails to resolve keeps its previous addresses. */

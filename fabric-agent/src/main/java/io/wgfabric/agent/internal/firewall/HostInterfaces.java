@@ -3,6 +3,7 @@ package io.wgfabric.agent.internal.firewall;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.protocol.internal.access.TrafficSourceOrDestination;
+import io.wgfabric.protocol.internal.system.InterfaceClassifier;
 import java.io.IOException;
 import java.net.InterfaceAddress;
 import java.net.NetworkInterface;
@@ -32,18 +33,8 @@ public record HostInterfaces(
     /** A host without interfaces. */
     public static final HostInterfaces NONE = new HostInterfaces(Set.of(), Set.of(), List.of(), List.of());
 
-    /** The interface name prefixes of Docker, Podman, Kubernetes network plugins, LXC, Incus and libvirt. */
-    private static final List<String> CONTAINER_PREFIXES =
-            List.of("docker", "podman", "cni", "cali", "kube-bridge", "lxc", "lxdbr", "incusbr", "virbr");
-
-    /** The bridge of a user-defined Docker network. A wildcard would also match LAN bridges, such as br-lan. */
-    private static final Pattern DOCKER_NETWORK = Pattern.compile("br-[0-9a-f]{12}");
-
     private static final Pattern QUOTABLE_NAME = Pattern.compile("[\\w.@=+-]+");
     private static final Path SYSFS = Path.of("/sys/class/net");
-
-    /** The greatest number of stacked interfaces in Linux, such as a bridge on a VLAN on a bond. */
-    private static final int MAX_NESTING = 8;
 
     /** The length of the largest prefix that a site normally has (RFC 6177). */
     private static final int SITE_PREFIX_LENGTH = 48;
@@ -66,7 +57,7 @@ public record HostInterfaces(
         Set<String> containers = new TreeSet<>();
         Set<Prefix> containerSubnets = new TreeSet<>();
         Set<Prefix> subnets = new TreeSet<>();
-        CONTAINER_PREFIXES.forEach(prefix -> containers.add(prefix + "*"));
+        InterfaceClassifier.CONTAINER_PREFIXES.forEach(prefix -> containers.add(prefix + "*"));
         for (NetworkInterface link : Collections.list(NetworkInterface.getNetworkInterfaces())) {
             String name = link.getName();
             if (overlay.contains(name)) {
@@ -77,12 +68,12 @@ public record HostInterfaces(
                     .map(HostInterfaces::subnet)
                     .toList();
             subnets.addAll(own);
-            if (hasHardware(SYSFS.resolve(name), MAX_NESTING)) {
+            if (InterfaceClassifier.hasHardware(name)) {
                 external.add(name);
-            } else if (DOCKER_NETWORK.matcher(name).matches()) {
+            } else if (InterfaceClassifier.isDockerNetwork(name)) {
                 containers.add(name);
                 containerSubnets.addAll(own);
-            } else if (CONTAINER_PREFIXES.stream().anyMatch(name::startsWith)) {
+            } else if (InterfaceClassifier.isContainerNetwork(name)) {
                 containerSubnets.addAll(own);
             }
         }
@@ -118,15 +109,6 @@ public record HostInterfaces(
         Address address = Address.of(entry.getAddress());
         int length = entry.getNetworkPrefixLength();
         return length > 0 && length <= address.bits() ? Prefix.of(address, length) : address.toPrefix();
-    }
-
-    private static boolean hasHardware(Path link, int depth) {
-        String[] entries = link.toFile().list();
-        return entries != null
-                && depth > 0
-                && Stream.of(entries)
-                        .anyMatch(entry -> entry.equals("device")
-                                || (entry.startsWith("lower_") && hasHardware(link.resolve(entry), depth - 1)));
     }
 
     /** Returns the IPv4 default routes and the IPv6 routes. */

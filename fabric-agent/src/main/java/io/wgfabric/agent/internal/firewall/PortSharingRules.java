@@ -1,14 +1,15 @@
 package io.wgfabric.agent.internal.firewall;
 
+import io.wgfabric.agent.internal.host.SharedPorts;
+import io.wgfabric.protocol.internal.relay.CheckEnvelope;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Map;
-import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * Lets the agent send and receive on WireGuard's UDP ports, which a second socket cannot bind. What the agent sends from
- * its own port leaves with WireGuard's. What arrives at WireGuard's port, and is not a WireGuard message, is delivered to
+ * its own port leaves with WireGuard's. What arrives at WireGuard's port and matches the {@link SharedPorts} is delivered to
  * the agent's. Connection tracking and the host's firewall see only WireGuard's port. Not thread-safe.
  */
 public final class PortSharingRules {
@@ -16,6 +17,9 @@ public final class PortSharingRules {
 
     /** The second to fourth payload bytes are zero in every WireGuard message (WireGuard paper, section 5.4). */
     private static final String NOT_WIREGUARD = "@th,72,24 != 0";
+
+    /** The counter of a {@link CheckEnvelope}. */
+    private static final String IS_CHECK = "@th,128,64 0xffffffffffffffff";
 
     /** The hook priority before connection tracking (-200) and the raw table (-300). */
     private static final int BEFORE_TRACKING = -310;
@@ -37,10 +41,9 @@ public final class PortSharingRules {
     /**
      * Installs the rules, or restores them if another program has removed them.
      *
-     * @param ports maps each WireGuard port to the agent's
      * @return the reason why the rules are not active; empty if they are
      */
-    public String apply(Map<Integer, Integer> ports) {
+    public String apply(SharedPorts ports) {
         return firewall.apply(table, inUserNamespace ? renderWithNat(ports) : render(ports));
     }
 
@@ -48,13 +51,13 @@ public final class PortSharingRules {
         firewall.delete(table);
     }
 
-    private static NftablesRuleset render(Map<Integer, Integer> ports) {
+    private static NftablesRuleset render(SharedPorts ports) {
         NftablesTable rules = new NftablesTable();
         NftablesTable.Chain output = rules.hook("output", BEFORE_TRACKING);
         NftablesTable.Chain input = rules.hook("input", AFTER_FILTERS);
-        new TreeMap<>(ports).forEach((wireGuard, agent) -> {
+        ports.agentPorts().forEach((wireGuard, agent) -> {
             output.add("udp sport " + agent + " udp sport set " + wireGuard);
-            input.add("udp dport " + wireGuard + " " + NOT_WIREGUARD + " udp dport set " + agent);
+            forAgent(wireGuard, ports).forEach(match -> input.add(match + " udp dport set " + agent));
         });
         return rules.build();
     }
@@ -63,7 +66,7 @@ public final class PortSharingRules {
      * Recent kernels do not let a user namespace rewrite headers, but do allow NAT. NAT applies to a whole flow, so the
      * agent's packets are tracked in a zone apart from WireGuard's. A firewall in the same namespace sees the agent's port.
      */
-    private static NftablesRuleset renderWithNat(Map<Integer, Integer> ports) {
+    private static NftablesRuleset renderWithNat(SharedPorts ports) {
         NftablesTable rules = new NftablesTable();
         NftablesTable.Chain output = rules.hook("output", BEFORE_TRACKING).add("oifname \"lo\" accept");
         NftablesTable.Chain prerouting =
@@ -72,16 +75,25 @@ public final class PortSharingRules {
                 rules.chain("source_nat").add("type nat hook postrouting priority 90; policy accept;");
         NftablesTable.Chain destination =
                 rules.chain("destination_nat").add("type nat hook prerouting priority -110; policy accept;");
-        new TreeMap<>(ports).forEach((wireGuard, agent) -> {
+        ports.agentPorts().forEach((wireGuard, agent) -> {
             // A new zone for each agent process leaves its predecessor's flows behind.
             String zone = " ct zone " + agent;
             output.add("udp sport " + agent + " ct zone set " + agent);
-            prerouting.add(
-                    "udp dport " + wireGuard + " " + NOT_WIREGUARD + " fib daddr type local ct zone set " + agent);
+            forAgent(wireGuard, ports)
+                    .forEach(match -> prerouting.add(match + " fib daddr type local ct zone set " + agent));
             source.add("udp sport " + agent + zone + " masquerade to :" + wireGuard);
             destination.add("udp dport " + wireGuard + zone + " redirect to :" + agent);
         });
         return rules.build();
+    }
+
+    private static Stream<String> forAgent(int wireGuardPort, SharedPorts ports) {
+        Stream<String> diverted = ports.diverted().stream()
+                .map(from -> NftablesTable.header(from.address().isV4()) + " saddr " + from.address() + " udp sport "
+                        + from.port())
+                .sorted();
+        return Stream.concat(Stream.of(NOT_WIREGUARD, IS_CHECK), diverted)
+                .map(match -> "udp dport " + wireGuardPort + " " + match);
     }
 
     private static boolean isInUserNamespace() {

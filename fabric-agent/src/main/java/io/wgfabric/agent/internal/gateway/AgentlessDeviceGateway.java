@@ -302,7 +302,8 @@ public final class AgentlessDeviceGateway {
                 keepaliveSeconds,
                 psk == null ? PresharedKey.NONE : PresharedKey.of(psk.toArray()),
                 null,
-                false);
+                false,
+                0);
     }
 
     private static PrivateKey privateKey(GatewayKeys keys) {

@@ -231,12 +231,14 @@ public final class StatusReporter {
                 .orElse(null);
     }
 
-    /** Handles an IP address change of this host or a manager. Reconnects and sends a heartbeat immediately. */
-    public void onAddressChange() {
+    /** Handles an IP address change of this host or a manager. Sends a heartbeat immediately. */
+    public void onAddressChange(boolean reconnect) {
         executor.execute(() -> {
             endpoints.invalidateAddresses();
-            client.reconnect();
-            receiver.reopen();
+            if (reconnect) {
+                client.reconnect();
+                receiver.reopen();
+            }
             heartbeatNow();
         });
     }

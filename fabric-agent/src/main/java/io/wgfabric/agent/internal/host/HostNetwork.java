@@ -29,8 +29,8 @@ public interface HostNetwork {
     /** Returns how {@link #sharePorts} works on this host. */
     PortSharing portSharing();
 
-    /** Shares each WireGuard port with the agent's port that it maps to. Returns the error, or an empty string. */
-    String sharePorts(Map<Integer, Integer> ports);
+    /** Shares WireGuard's ports with the agent. Returns the error, or an empty string. */
+    String sharePorts(SharedPorts ports);
 
     /** Prevents overlay traffic from leaving through non-WireGuard interfaces. */
     void applyLeakGuard(RouteConfig routeConfig);

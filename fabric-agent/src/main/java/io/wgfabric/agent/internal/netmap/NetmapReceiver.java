@@ -41,6 +41,7 @@ public final class NetmapReceiver implements AutoCloseable {
     private volatile @Nullable String removalReason;
     private volatile @Nullable String quarantineReason;
     private volatile boolean awaitingApproval;
+    private volatile Runnable relayRefreshListener = () -> {};
     private volatile Runnable onStream = () -> {};
     private volatile Consumer<ProbeInstruction> probeListener = instruction -> {};
 
@@ -130,6 +131,10 @@ public final class NetmapReceiver implements AutoCloseable {
         onStream = listener;
     }
 
+    public void setRelayRefreshListener(Runnable listener) {
+        relayRefreshListener = listener;
+    }
+
     public void setProbeListener(Consumer<ProbeInstruction> listener) {
         probeListener = listener;
     }
@@ -213,6 +218,11 @@ public final class NetmapReceiver implements AutoCloseable {
         @Override
         public void onProbe(ProbeInstruction instruction) {
             probeListener.accept(instruction);
+        }
+
+        @Override
+        public void onRelayRefresh() {
+            relayRefreshListener.run();
         }
 
         @Override

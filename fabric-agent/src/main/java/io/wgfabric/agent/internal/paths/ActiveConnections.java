@@ -42,6 +42,10 @@ final class ActiveConnections {
         entries.keySet().removeIf(keep.negate());
     }
 
+    int size() {
+        return entries.size();
+    }
+
     boolean isEmpty() {
         return entries.isEmpty();
     }
@@ -59,7 +63,10 @@ final class ActiveConnections {
             PathState state = entry.connection().state();
             boolean switched =
                     state.phase() == PathPhase.RELAYED && entry.connection().millisInPhase() < SWITCH_MILLIS;
-            if (switched || (state.isSuspect() && state.phase() != PathPhase.UNREACHABLE)) {
+            boolean inHandshake = state.isConnected()
+                    && !entry.hasSession()
+                    && entry.connection().millisInPhase() < HANDSHAKE_MILLIS;
+            if (switched || inHandshake || (state.isSuspect() && state.phase() != PathPhase.UNREACHABLE)) {
                 unsettled.add(peer);
             }
         });
@@ -78,7 +85,8 @@ final class ActiveConnections {
                     peer,
                     stalled ? PathPhase.UNREACHABLE : state.phase(),
                     path instanceof NetworkPath.Relayed relayed ? relayed.relay() : null,
-                    path instanceof NetworkPath.Direct direct ? direct.endpoint() : null));
+                    path instanceof NetworkPath.Direct direct ? direct.endpoint() : null,
+                    entry.connection().reducedMtu()));
         });
         return report;
     }

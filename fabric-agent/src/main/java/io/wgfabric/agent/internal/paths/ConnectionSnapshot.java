@@ -10,9 +10,10 @@ import org.jspecify.annotations.Nullable;
  * @param proxy the loopback socket that receives WireGuard's packets unless the path is direct
  * @param observed the {@linkplain PathInput#directEndpoint direct endpoint} that WireGuard had in the last observation
  *     that the state reflects, or null
+ * @param reducedMtu see {@link PeerConnection#reducedMtu}
  */
 record ConnectionSnapshot(
-        PathState state, Endpoint proxy, @Nullable Endpoint observed) {
+        PathState state, Endpoint proxy, @Nullable Endpoint observed, int reducedMtu) {
     boolean isIdle() {
         return state.phase() == PathPhase.IDLE;
     }

@@ -6,6 +6,7 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.protocol.internal.crypto.PrivateKey;
+import io.wgfabric.protocol.internal.relay.CheckEnvelope;
 import io.wgfabric.protocol.internal.relay.StunMessage;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
@@ -14,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A connectivity check between two agents, or the response to one. As in ICE (RFC 8445 section 7), it is a STUN Binding
  * message whose USERNAME is {@code RECEIVER:SENDER}. It is signed with a key that only the two nodes can derive, so a
- * relay can neither forge nor answer it.
+ * relay can neither forge nor answer it. It travels in a {@link CheckEnvelope}.
  *
  * @param type {@link StunMessage#REQUEST}, {@link StunMessage#SUCCESS}, or {@link StunMessage#ERROR} for a stale check
  * @param sequence the position of a request; see {@link ReplayGuard}
@@ -47,7 +48,7 @@ record ConnectivityCheck(
     enum Purpose {
         /** Consider the path. */
         ROUTINE,
-        /** Nothing, because this check is itself a reaction to a check on the same path. */
+        /** Nothing, because this check only measures the path, or is itself a reaction to a check on it. */
         TRIGGERED,
         /** Check the sender's direct candidates. */
         DISCOVERY,

@@ -1,9 +1,12 @@
 package io.wgfabric.agent.internal.paths;
 
 import io.wgfabric.agent.internal.host.HostNetwork;
+import io.wgfabric.agent.internal.host.SharedPorts;
 import io.wgfabric.agent.internal.relay.RelayAddress;
 import io.wgfabric.agent.internal.relay.RelayStatus;
 import io.wgfabric.agent.internal.system.ReconcileScheduler;
+import io.wgfabric.agent.internal.underlay.MtuCalculator;
+import io.wgfabric.agent.internal.wireguard.WireGuardBackend;
 import io.wgfabric.agent.internal.wireguard.WireGuardChange;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Address;
@@ -12,6 +15,8 @@ import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import io.wgfabric.protocol.internal.system.NetworkConfigException;
+import io.wgfabric.protocol.internal.udp.UdpEventLoop;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -39,6 +44,10 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
     /** The interval between reads of WireGuard's counters while a path is in doubt. */
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
+    // One sample of all peers' counters costs about as much as this many checks, plus one for each group of peers.
+    private static final int CHECKS_PER_SAMPLE = 6;
+    private static final int SAMPLED_PEERS_PER_CHECK = 20;
+
     private final NodeId self;
     private final PathReport.Store settings;
     private final ControlPlaneClient client;
@@ -62,7 +71,9 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
     /** Null until the first selection, and while the interfaces are down. */
     private @Nullable PathSelector selector;
 
+    private SharedPorts sharedPorts = new SharedPorts(Map.of(), Set.of());
     private String portSharingError = "";
+    private long sampledAt = PathState.NEVER;
 
     /** @param localManager the {@code HOST:PORT} of the manager in this process, or null */
     public PathCoordinator(
@@ -96,8 +107,11 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
     /** Selects the path to every peer. It must precede the other selections, and follow {@link #suspend}. */
     public void selectAll(PathInput input) throws IOException {
         PeerConnectionManager manager = connectionsOn(input.self().endpoints());
-        sharePorts(manager);
-        manager.configure(input.self().endpoints(), relays(input.netmap()));
+        sharePorts(manager.sharedPorts());
+        manager.configure(
+                input.self().endpoints(),
+                MtuCalculator.mtu(input.netmap().mtu(), input.self().endpoints()),
+                relays(input.netmap()));
         if (selector == null) {
             selector = new PathSelector(manager, active, sessions);
         }
@@ -116,6 +130,7 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
         if (!departed.isEmpty()) {
             paths.retain(peer -> !departed.contains(peer));
         }
+        updateSharedPorts(Objects.requireNonNull(connections).sharedPorts());
         boolean affectsOthers = paths.select(input, members);
         boolean hubChanged = hubs.update(input.netmap(), input.self(), active);
         return affectsOthers || hubChanged;
@@ -134,9 +149,16 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
         return manager;
     }
 
+    private void updateSharedPorts(SharedPorts ports) {
+        if (!ports.equals(sharedPorts)) {
+            sharePorts(ports);
+        }
+    }
+
     /** A failure does not end the pass, because established direct paths keep working. */
-    private void sharePorts(PeerConnectionManager manager) {
-        String cause = host.sharePorts(manager.sharedPorts());
+    private void sharePorts(SharedPorts ports) {
+        sharedPorts = ports;
+        String cause = host.sharePorts(ports);
         String error = cause.isEmpty() ? "" : "the agent cannot receive connectivity checks: " + cause;
         if (!error.isEmpty() && !error.equals(portSharingError)) {
             LOGGER.log(Level.ERROR, "Cannot connect to peers; {0}", error);
@@ -189,7 +211,31 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
 
     /** Returns the delay before the next selection, if a path needs one before the next periodic pass. */
     public Optional<Duration> nextDelay() {
+        if (isBusy()) {
+            return Optional.of(Duration.ofMillis(Math.max(0, millisUntilSample())));
+        }
         return active.unsettled().isEmpty() ? Optional.empty() : Optional.of(POLL_INTERVAL);
+    }
+
+    /** Samples WireGuard's counters if that is due, and cheaper than the checks that it saves. */
+    public void sampleTraffic(WireGuardBackend tunnel) {
+        if (isBusy() && millisUntilSample() <= 0) {
+            sampledAt = UdpEventLoop.nowMillis();
+            try {
+                ifConnected(manager -> manager.onTrafficSample(tunnel.traffic()));
+            } catch (NetworkConfigException e) {
+                // The connections resume their checks, and the full pass repairs or reports the interface.
+                fullPass.run();
+            }
+        }
+    }
+
+    private boolean isBusy() {
+        return active.size() >= CHECKS_PER_SAMPLE + selected().size() / SAMPLED_PEERS_PER_CHECK;
+    }
+
+    private long millisUntilSample() {
+        return sampledAt + PathStateMachine.SAMPLE_INTERVAL_MILLIS - UdpEventLoop.nowMillis();
     }
 
     /** Returns whether a peer's connection is being set up or works. */
@@ -209,7 +255,8 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
         if (selector != null) {
             selector.retain(peer -> false);
             selector = null;
-            ifConnected(manager -> manager.configure(NodeEndpoints.NONE, List.of()));
+            updateSharedPorts(new SharedPorts(sharedPorts.agentPorts(), Set.of()));
+            ifConnected(manager -> manager.configure(NodeEndpoints.NONE, Netmap.DEFAULT_MTU, List.of()));
         }
     }
 
@@ -227,7 +274,9 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
     /** Returns the agent's own UDP ports, whose packets must bypass the overlay like WireGuard's. */
     public Set<Integer> agentPorts() {
         PeerConnectionManager manager = connections;
-        return manager == null ? Set.of() : Set.copyOf(manager.sharedPorts().values());
+        return manager == null
+                ? Set.of()
+                : Set.copyOf(manager.sharedPorts().agentPorts().values());
     }
 
     /** Stores the current report if it has changed, and returns it. */
@@ -261,8 +310,9 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
         return Objects.requireNonNullElse(stored, PathReport.INITIAL);
     }
 
-    public void onAddressChange() {
-        ifConnected(PeerConnectionManager::onAddressChange);
+    /** See {@link PeerConnectionManager#onAddressChange}. */
+    public void onAddressChange(boolean reconnect) {
+        ifConnected(manager -> manager.onAddressChange(reconnect));
     }
 
     /** Shows all peers this node's endpoint. */

@@ -27,12 +27,14 @@ public record PathReport(
     /**
      * @param relay the manager that relays the packets; null unless the phase is {@code RELAYED}
      * @param endpoint the peer's endpoint; null unless the phase is {@code DIRECT}
+     * @param mtu the largest packet that passes the path; 0 unless that is below the MTU of the interface
      */
     public record Connection(
             NodeId peer,
             PathPhase phase,
             @Nullable NodeId relay,
-            @Nullable Endpoint endpoint) {}
+            @Nullable Endpoint endpoint,
+            int mtu) {}
 
     /** Keeps the report across restarts. */
     public interface Store {

@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which endpoints WireGuard has for each peer. They follow the peer's {@link PeerConnection}, except that a plain
@@ -69,7 +70,8 @@ final class PathSelector {
                     ? fixedPath(input, peer)
                     : onDemand.getOrDefault(peer.id(), PeerPath.NONE);
             PeerPath previous = selected.put(peer.id(), path);
-            affectsOthers |= path.spare() != null || (!peer.isLeafPeer() && !path.equals(previous));
+            boolean changesRoutes = path.mtu() != (previous == null ? 0 : previous.mtu());
+            affectsOthers |= path.spare() != null || changesRoutes || (!peer.isLeafPeer() && !path.equals(previous));
         }
         return affectsOthers;
     }
@@ -87,7 +89,7 @@ final class PathSelector {
     private PeerPath fixedPath(PathInput input, Member peer) {
         FixedTunnel tunnel = FixedTunnel.of(input.netmap(), input.self(), peer);
         return new PeerPath(
-                tunnel.endpoint(), null, false, Math.max(tunnel.keepaliveSeconds(), renewalKeepalive(input, peer)));
+                tunnel.endpoint(), null, false, Math.max(tunnel.keepaliveSeconds(), renewalKeepalive(input, peer)), 0);
     }
 
     private Map<NodeId, PeerPath> selectOnDemand(PathInput input, List<Member> members) {
@@ -114,9 +116,16 @@ final class PathSelector {
                             endpoint(input, peer, InterfaceSlot.MAIN, main),
                             spare == null ? null : endpoint(input, peer, InterfaceSlot.SPARE, spare),
                             spare != null && migrating.contains(peer.id()),
-                            renewalKeepalive(input, peer)));
+                            renewalKeepalive(input, peer),
+                            reducedMtu(main, spare)));
         }
         return paths;
+    }
+
+    /** Both interfaces get the lower MTU, because the spare one carries traffic before it has probed its path. */
+    private static int reducedMtu(ConnectionSnapshot main, @Nullable ConnectionSnapshot spare) {
+        int other = spare == null ? 0 : spare.reducedMtu();
+        return other == 0 || (main.reducedMtu() > 0 && main.reducedMtu() < other) ? main.reducedMtu() : other;
     }
 
     private Map<NodeId, ConnectionSnapshot> update(PathInput input, List<Member> peers, InterfaceSlot slot) {
@@ -128,7 +137,7 @@ final class PathSelector {
                     EndpointCandidates.toCheck(input.netmap(), input.self(), peer, slot),
                     EndpointCandidates.unassisted(input.netmap(), input.self(), peer, slot)
                             .orElse(null));
-            updates.add(new Update(peer.id(), config, input.entry(peer, slot), input.isLive(peer, slot)));
+            updates.add(new Update(peer.id(), config, input.entry(peer, slot), input.now()));
         }
         Map<NodeId, ConnectionSnapshot> snapshots = connections.update(slot, updates);
         peers.stream()

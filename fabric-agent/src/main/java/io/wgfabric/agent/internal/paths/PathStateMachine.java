@@ -21,6 +21,9 @@ final class PathStateMachine {
     /** How long a connection stays up without traffic. Exceeds the 10 s after which WireGuard acknowledges data. */
     static final long IDLE_AFTER_MILLIS = 14_000;
 
+    /** The interval at which a node with many direct connections samples WireGuard's counters, instead of checking each. */
+    static final long SAMPLE_INTERVAL_MILLIS = 1_000;
+
     // Timeouts are fractions of the check interval, which is longer on a node with many connections or little CPU.
 
     /** The fraction after which a connecting node tries the relays too. It doubles with each round of checks. */
@@ -114,6 +117,16 @@ final class PathStateMachine {
         if (event instanceof PathEvent.CheckAnswered answer) {
             return idle ? new Transition(state) : onAnswer(state, answer);
         }
+        if (event instanceof PathEvent.BetterPathAnswered answer) {
+            return switchTo(state, answer.path(), answer.roundTripMillis());
+        }
+        if (event instanceof PathEvent.TrafficAnswered) {
+            // If only this end's packets are lost, the peer misses them and reports the failure.
+            return postpone(state, SAMPLE_INTERVAL_MILLIS + intervalMillis);
+        }
+        if (event instanceof PathEvent.TrafficUnanswered) {
+            return checkNow(state);
+        }
         return onCounters(state, (PathEvent.CountersRead) event);
     }
 
@@ -171,17 +184,25 @@ final class PathStateMachine {
     }
 
     private Transition onAnswer(PathState state, PathEvent.CheckAnswered answer) {
-        PathState confirmed = state.withChecks(now + intervalMillis, 0, answer.roundTripMillis());
         if (state.isConnected() && answer.path().equals(state.path())) {
-            return new Transition(confirmed);
+            return new Transition(state.withChecks(now + intervalMillis, 0, answer.roundTripMillis()));
         }
         boolean direct = answer.path() instanceof NetworkPath.Direct;
         boolean better = !state.isConnected() || state.isSuspect() || (direct && state.phase() == PathPhase.RELAYED);
-        if (!better) {
-            return new Transition(state);
-        }
-        Transition result = new Transition(select(confirmed, answer.path()));
-        return !direct && state.path() instanceof NetworkPath.Direct ? result.and(Action.ANNOUNCE_FAILOVER) : result;
+        return better ? switchTo(state, answer.path(), answer.roundTripMillis()) : new Transition(state);
+    }
+
+    private Transition switchTo(PathState state, NetworkPath path, long roundTripMillis) {
+        Transition result = new Transition(select(state, path).withChecks(now + intervalMillis, 0, roundTripMillis));
+        boolean leavesDirect = path instanceof NetworkPath.Relayed && state.path() instanceof NetworkPath.Direct;
+        return leavesDirect ? result.and(Action.ANNOUNCE_FAILOVER) : result;
+    }
+
+    /** Delays the next check, unless one is unanswered. */
+    private Transition postpone(PathState state, long delayMillis) {
+        PathState.Checks checks = state.checks();
+        return new Transition(
+                checks.unanswered() > 0 ? state : state.withChecks(now + delayMillis, 0, checks.roundTripMillis()));
     }
 
     private Transition onCheck(PathState state, PathEvent.CheckReceived check) {
@@ -193,8 +214,7 @@ final class PathStateMachine {
         boolean confirms = check.purpose() == Purpose.ROUTINE && state.isConnected() && path.equals(state.path());
         if (confirms && state.checks().unanswered() == 0) {
             // The peer monitors this path and reports a failure, so one end's checks suffice.
-            return new Transition(state.withChecks(
-                    now + intervalMillis * 5 / 4, 0, state.checks().roundTripMillis()));
+            return postpone(state, intervalMillis * 5 / 4);
         }
         Transition result = new Transition(state);
         if (check.purpose() == Purpose.DISCOVERY && now - state.discoveredAt() >= MIN_HOLE_PUNCH_INTERVAL_MILLIS) {

@@ -5,20 +5,25 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.wgfabric.agent.internal.paths.ConnectivityCheck.Purpose;
 import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
+import io.wgfabric.agent.internal.wireguard.PeerTraffic;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.protocol.internal.crypto.PrivateKey;
+import io.wgfabric.protocol.internal.relay.CheckEnvelope;
 import io.wgfabric.protocol.internal.relay.StunMessage;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +32,8 @@ import org.jspecify.annotations.Nullable;
  * forwards the packets that WireGuard sends to the agent instead of to the peer. Confined to the event loop.
  */
 final class PeerConnection {
+    static final long MIN_CHECK_INTERVAL_MILLIS = 1_000;
+
     /** The checks also keep NAT mappings open, so the interval must stay well below their timeout. */
     static final long MAX_CHECK_INTERVAL_MILLIS = 10_000;
 
@@ -50,7 +57,15 @@ final class PeerConnection {
 
         void sendToPeer(NetworkPath path, ByteBuf packet);
 
+        /** Like {@link #sendToPeer}, for a packet that should be lost rather than fragmented. */
+        void sendProbe(NetworkPath path, ByteBuf packet);
+
         void sendToWireGuard(ByteBuf packet);
+
+        int interfaceMtu();
+
+        /** Reports that {@link #reducedMtu} has changed. */
+        void onMtuChange();
 
         /** Calls {@link #onTimer} after the delay, instead of at any time requested before. */
         void schedule(long delayMillis);
@@ -79,12 +94,16 @@ final class PeerConnection {
         }
     }
 
-    /** @param repeatAs the purpose with which the check is repeated if it was stale; null once it has been repeated */
+    /**
+     * @param repeatAs the purpose with which the check is repeated if it was stale; null once it has been repeated
+     * @param probedMtu the size of the packet that the check stands for, or 0 if it has no padding
+     */
     private record PendingCheck(
             NetworkPath path,
             long sentAt,
             @Nullable Bytes initiation,
-            @Nullable Purpose repeatAs) {}
+            @Nullable Purpose repeatAs,
+            int probedMtu) {}
 
     private final NodeId self;
     private final NodeId peer;
@@ -92,6 +111,7 @@ final class PeerConnection {
     private final Semaphore holdBudget;
     private final HandshakeArbiter handshakes;
     private final ReplayGuard replayGuard = new ReplayGuard();
+    private final PathQualityMonitor quality = new PathQualityMonitor();
     private final Map<Bytes, PendingCheck> pendingChecks = new LinkedHashMap<>();
     private final List<byte[]> held = new ArrayList<>();
 
@@ -115,6 +135,15 @@ final class PeerConnection {
     private int heldSentUnverified;
     private @Nullable Bytes initiationSentUnverified;
     private @Nullable ObservedPeerState counters;
+    private PeerTraffic sample = new PeerTraffic(0, 0);
+
+    /** Whether the last sample showed data that the peer did not answer. */
+    private boolean sendsOneWay;
+
+    /** Whether the check that this has triggered is outstanding. It is not slowed down by other connections. */
+    private boolean isUrgent;
+
+    private long timerDueAt = Long.MAX_VALUE;
 
     /** @param holdBudget one permit for each packet that all connections together may hold */
     PeerConnection(NodeId self, NodeId peer, Config config, Environment environment, Semaphore holdBudget) {
@@ -128,6 +157,11 @@ final class PeerConnection {
 
     PathState state() {
         return state;
+    }
+
+    /** Returns the MTU of the current or last path, or 0 if it passes all packets of the interface. */
+    int reducedMtu() {
+        return quality.mtu().reducedMtu();
     }
 
     /** Returns the configuration. Thread-safe. */
@@ -152,9 +186,10 @@ final class PeerConnection {
      * Takes note of WireGuard's entry for the peer.
      *
      * @param entry null if there is none
-     * @param isLive whether the entry has a session
+     * @param time when the entry was read
      */
-    void observe(@Nullable ObservedPeerState entry, boolean isLive) {
+    void observe(@Nullable ObservedPeerState entry, Instant time) {
+        boolean isLive = entry != null && entry.isLive(time);
         ObservedPeerState before = counters;
         counters = entry;
         // A restarted agent cannot tell when the counters last changed, so it assumes that a session is in use.
@@ -169,10 +204,74 @@ final class PeerConnection {
         if (traffic || state.phase() != PathPhase.IDLE) {
             handle(new PathEvent.CountersRead(traffic, received > 0, endpoint));
         }
+        quality.recordHandshake(
+                state.isConnected() && entry != null && entry.needsHandshake(time) && !isOverloaded(),
+                environment.nowMillis());
+        if (state.path() != null && !quality.isUsable(state.path())) {
+            relayedPaths().forEach(this::measure);
+        }
+    }
+
+    /** Takes note of WireGuard's counters, which replace the checks of a direct path while they show that it works. */
+    void onTrafficSample(PeerTraffic current) {
+        boolean sentOneWay = sendsOneWay;
+        sendsOneWay = current.receivedBytes() == sample.receivedBytes()
+                && current.sentBytes() - sample.sentBytes() > WireGuardMessageType.KEEPALIVE_BYTES;
+        sample = current;
+        if (state.phase() == PathPhase.DIRECT && !sendsOneWay) {
+            handle(new PathEvent.TrafficAnswered());
+        } else if (state.phase() == PathPhase.DIRECT && !sentOneWay) {
+            isUrgent = true;
+            handle(new PathEvent.TrafficUnanswered());
+        }
     }
 
     void onTimer() {
-        handle(new PathEvent.CheckDue());
+        long now = environment.nowMillis();
+        timerDueAt = Long.MAX_VALUE;
+        if (now >= state.checks().dueAt()) {
+            handle(new PathEvent.CheckDue());
+        }
+        if (state.isConnected()) {
+            examine(Objects.requireNonNull(state.path()), now);
+        }
+        scheduleTimer();
+    }
+
+    /** Sends the MTU probes and the checks of other paths that are due. */
+    private void examine(NetworkPath selected, long now) {
+        if (now >= quality.mtu().dueAt()) {
+            long timeout = checkIntervalMillis() / 5 + state.checks().roundTripMillis();
+            updateMtu(prober -> prober.nextRound(environment.interfaceMtu(), timeout, now)
+                    .forEach(size -> sendCheck(selected, Purpose.TRIGGERED, size, /* mayRepeat= */ true)));
+        }
+        if (quality.tryStartComparison(now) && !isOverloaded()) {
+            Set<NetworkPath> paths = new LinkedHashSet<>(List.of(selected));
+            paths.addAll(selected instanceof NetworkPath.Direct ? directPaths() : relayedPaths());
+            if (paths.size() > 1) {
+                paths.forEach(this::measure);
+            }
+        }
+    }
+
+    private void measure(NetworkPath path) {
+        sendCheck(path, Purpose.TRIGGERED, 0, /* mayRepeat= */ true);
+    }
+
+    private void updateMtu(Consumer<PathMtuProber> update) {
+        int before = reducedMtu();
+        update.accept(quality.mtu());
+        if (reducedMtu() != before) {
+            environment.onMtuChange();
+        }
+    }
+
+    private void scheduleTimer() {
+        long dueAt = Math.min(state.checks().dueAt(), state.isConnected() ? quality.dueAt() : Long.MAX_VALUE);
+        if (state.phase() != PathPhase.IDLE && dueAt != timerDueAt) {
+            timerDueAt = dueAt;
+            environment.schedule(Math.max(0, dueAt - environment.nowMillis()));
+        }
     }
 
     /** Handles a packet that the local WireGuard has sent to the agent. */
@@ -208,7 +307,7 @@ final class PeerConnection {
         }
     }
 
-    /** Handles a WireGuard packet that a relay has delivered. Initiations are accepted only inside checks. */
+    /** Handles a WireGuard packet that has reached the agent instead of WireGuard. Initiations are accepted only inside checks. */
     void onRelayedPacket(ByteBuf packet) {
         WireGuardMessageType type = WireGuardMessageType.of(packet);
         if (type != WireGuardMessageType.NONE && type != WireGuardMessageType.INITIATION) {
@@ -264,16 +363,30 @@ final class PeerConnection {
             // The request stays pending, because the peer may have accepted it and rejected only a copy.
             pendingChecks.put(
                     response.transaction(),
-                    new PendingCheck(request.path(), request.sentAt(), request.initiation(), null));
+                    new PendingCheck(
+                            request.path(), request.sentAt(), request.initiation(), null, request.probedMtu()));
             replayGuard.continueAfter(response.acknowledged());
-            sendCheck(request.path(), repeatAs, /* mayRepeat= */ false);
+            sendCheck(request.path(), repeatAs, request.probedMtu(), /* mayRepeat= */ false);
         } else if (response.type() == StunMessage.SUCCESS && request.path().equals(path)) {
             pendingChecks.remove(response.transaction());
             peerOverloaded = response.overloaded();
             if (request.initiation() != null) {
                 handshakes.acknowledge(request.initiation(), now);
             }
-            handle(new PathEvent.CheckAnswered(path, now - request.sentAt()));
+            if (request.probedMtu() > 0 && path.equals(state.path())) {
+                updateMtu(prober -> prober.onAnswer(request.probedMtu(), now));
+            }
+            onAnswer(path, now - request.sentAt());
+        }
+    }
+
+    private void onAnswer(NetworkPath path, long roundTripMillis) {
+        isUrgent = false;
+        boolean works = state.isConnected() && !state.isSuspect();
+        if (works && quality.recordAnswer(path, roundTripMillis)) {
+            handle(new PathEvent.BetterPathAnswered(path, roundTripMillis));
+        } else if (!works || path.equals(state.path()) || quality.isUsable(path)) {
+            handle(new PathEvent.CheckAnswered(path, roundTripMillis));
         }
     }
 
@@ -287,8 +400,8 @@ final class PeerConnection {
     void handle(PathEvent event) {
         long now = environment.nowMillis();
         PathState before = state;
-        long interval = isOverloaded() ? MAX_CHECK_INTERVAL_MILLIS : environment.checkIntervalMillis();
-        PathStateMachine.Transition transition = PathStateMachine.next(before, event, now, interval);
+
+        PathStateMachine.Transition transition = PathStateMachine.next(before, event, now, checkIntervalMillis());
         state = transition.state();
         perform(transition.actions());
         if (state.phase() != PathPhase.CONNECTING) {
@@ -297,10 +410,21 @@ final class PeerConnection {
         if (state.phase() == PathPhase.IDLE) {
             pendingChecks.clear();
             peerOverloaded = false;
-        } else if (state.checks().dueAt() != before.checks().dueAt()) {
-            environment.schedule(state.checks().dueAt() - now);
+        } else if (state.isConnected() && !(before.isConnected() && Objects.equals(before.path(), state.path()))) {
+            quality.onSelected(Objects.requireNonNull(state.path()), now);
         }
+        if (event instanceof PathEvent.NetworkChanged) {
+            quality.mtu().restart();
+        }
+        scheduleTimer();
         environment.onTransition(before, state, event);
+    }
+
+    private long checkIntervalMillis() {
+        if (isOverloaded()) {
+            return MAX_CHECK_INTERVAL_MILLIS;
+        }
+        return isUrgent ? MIN_CHECK_INTERVAL_MILLIS : environment.checkIntervalMillis();
     }
 
     /** Performs the actions, with at most one check per path. */
@@ -314,14 +438,13 @@ final class PeerConnection {
                     case CHECK_SELECTED -> checks.put(Objects.requireNonNull(state.path()), Purpose.ROUTINE);
                     case PUNCH_HOLES -> directPaths().forEach(path -> checks.put(path, Purpose.ROUTINE));
                     case DISCOVER_DIRECT -> directPaths().forEach(path -> checks.put(path, Purpose.DISCOVERY));
-                    case DISCOVER_RELAYED ->
-                        relaysToCheck().forEach(relay -> checks.put(new NetworkPath.Relayed(relay), Purpose.DISCOVERY));
+                    case DISCOVER_RELAYED -> relayedPaths().forEach(path -> checks.put(path, Purpose.DISCOVERY));
                     case ANNOUNCE_FAILOVER -> checks.put(Objects.requireNonNull(state.path()), Purpose.FAILOVER);
                     case SEND_UNVERIFIED -> sendUnverified();
                 }
             }
         }
-        checks.forEach((path, purpose) -> sendCheck(path, purpose, /* mayRepeat= */ true));
+        checks.forEach((path, purpose) -> sendCheck(path, purpose, 0, /* mayRepeat= */ true));
     }
 
     /** Opens this node's NAT for the peer, and shows it this node's current address. It does not wake either end. */
@@ -334,8 +457,10 @@ final class PeerConnection {
         return peerOverloaded || environment.isOverloaded();
     }
 
-    private List<NodeId> relaysToCheck() {
-        List<NodeId> relays = environment.relays();
+    private List<NetworkPath> relayedPaths() {
+        List<NetworkPath> relays = environment.relays().stream()
+                .<NetworkPath>map(NetworkPath.Relayed::new)
+                .toList();
         return isOverloaded() && !relays.isEmpty()
                 ? List.of(relays.get(Math.floorMod(relayTurn++, relays.size())))
                 : relays;
@@ -347,7 +472,7 @@ final class PeerConnection {
                 .toList();
     }
 
-    private void sendCheck(NetworkPath path, Purpose purpose, boolean mayRepeat) {
+    private void sendCheck(NetworkPath path, Purpose purpose, int probedMtu, boolean mayRepeat) {
         Bytes key = checkKey();
         if (key == null) {
             return;
@@ -359,14 +484,20 @@ final class PeerConnection {
                 replayGuard.nextToSend(),
                 replayGuard.lastReceived(),
                 purpose,
-                handshakes.outgoing(now),
+                probedMtu > 0 ? null : handshakes.outgoing(now),
                 environment.isOverloaded());
         if (pendingChecks.size() == MAX_PENDING_CHECKS) {
             pendingChecks.remove(pendingChecks.keySet().iterator().next());
         }
         pendingChecks.put(
-                check.transaction(), new PendingCheck(path, now, check.initiation(), mayRepeat ? purpose : null));
-        environment.sendToPeer(path, Unpooled.wrappedBuffer(check.encode(self, peer, key)));
+                check.transaction(),
+                new PendingCheck(path, now, check.initiation(), mayRepeat ? purpose : null, probedMtu));
+        byte[] encoded = check.encode(self, peer, key);
+        if (probedMtu > 0) {
+            environment.sendProbe(path, CheckEnvelope.wrap(encoded, probedMtu + WireGuardMessageType.KEEPALIVE_BYTES));
+        } else {
+            environment.sendToPeer(path, CheckEnvelope.wrap(encoded, 0));
+        }
     }
 
     /** Sends each packet once, and keeps it for a verified path. WireGuard discards duplicates. */

@@ -1,19 +1,23 @@
 package io.wgfabric.agent.internal.paths;
 
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import io.wgfabric.agent.internal.host.PortSharing;
+import io.wgfabric.agent.internal.host.SharedPorts;
 import io.wgfabric.agent.internal.relay.RelayAddress;
 import io.wgfabric.agent.internal.relay.RelayClient;
 import io.wgfabric.agent.internal.relay.RelayStatus;
 import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
+import io.wgfabric.agent.internal.wireguard.PeerTraffic;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
+import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.relay.CheckEnvelope;
 import io.wgfabric.protocol.internal.relay.RelayFrame;
 import io.wgfabric.protocol.internal.relay.RelayKeepalive;
 import io.wgfabric.protocol.internal.relay.StunMessage;
@@ -25,13 +29,16 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.math.BigInteger;
 import java.net.InetSocketAddress;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
@@ -58,8 +65,6 @@ public final class PeerConnectionManager implements AutoCloseable {
 
     private static final Address LOOPBACK = Address.parse("127.0.0.1");
 
-    private static final long MIN_CHECK_INTERVAL_MILLIS = 1_000;
-
     /** Stretches the check interval on a node with many active connections, to bound its packet rate. */
     private static final long CHECK_INTERVAL_MILLIS_PER_CONNECTION = 50;
 
@@ -71,6 +76,12 @@ public final class PeerConnectionManager implements AutoCloseable {
 
     /** Keeps a peer that sends from ever new ports from causing one reconcile pass after another. */
     private static final long MIN_CORRECTION_INTERVAL_MILLIS = 1_000;
+
+    /** How long the packets from a peer's previous endpoint are diverted. Covers the queues of a slow path. */
+    private static final long DRAIN_MILLIS = 5_000;
+
+    /** The most endpoints of a peer for which the local address is remembered. */
+    private static final int MAX_REPLY_SOCKETS = 32;
 
     /** The most packets that all connections hold together. */
     private static final int MAX_HELD_PACKETS = 4_096;
@@ -86,13 +97,13 @@ public final class PeerConnectionManager implements AutoCloseable {
     /**
      * The desired configuration of one connection, and WireGuard's current entry for its peer.
      *
-     * @param isLive whether the entry has a session
+     * @param time when the entry was read
      */
     record Update(
             NodeId peer,
             PeerConnection.Config config,
             @Nullable ObservedPeerState entry,
-            boolean isLive) {}
+            Instant time) {}
 
     private final NodeId self;
     private final Listener listener;
@@ -105,9 +116,11 @@ public final class PeerConnectionManager implements AutoCloseable {
     private final Semaphore holdBudget = new Semaphore(MAX_HELD_PACKETS);
     private final List<Peer> uncommitted = new ArrayList<>();
 
+    private final Map<Endpoint, Peer> draining = new ConcurrentHashMap<>();
     private volatile List<RelayStatus> relayStatus = List.of();
     private volatile String lastError = "";
     private int proxyPort;
+    private int interfaceMtu = Netmap.DEFAULT_MTU;
     private int activeCount;
     private boolean isBehindNat;
 
@@ -186,12 +199,13 @@ public final class PeerConnectionManager implements AutoCloseable {
         return slots.values().stream().allMatch(slot -> slot.wireGuard().getPort() == ports.port(slot.id()));
     }
 
-    /** Maps each WireGuard port to the agent's port that must share it. */
-    public Map<Integer, Integer> sharedPorts() {
-        return slots.values().stream()
+    /** Returns the datagrams at WireGuard's ports that the host must deliver to the agent. */
+    public SharedPorts sharedPorts() {
+        Map<Integer, Integer> ports = slots.values().stream()
                 .collect(Collectors.toUnmodifiableMap(
                         slot -> slot.wireGuard().getPort(),
                         slot -> slot.port().wildcard().port()));
+        return new SharedPorts(ports, draining.keySet());
     }
 
     /** Returns why the last connection that could not be created failed. */
@@ -208,10 +222,18 @@ public final class PeerConnectionManager implements AutoCloseable {
         loop.execute(relays::verify);
     }
 
-    /** Checks all paths in use again, because this host's addresses have changed. */
-    public void onAddressChange() {
+    /**
+     * Checks all paths in use again, because this host's addresses have changed.
+     *
+     * @param reconnect whether TCP connections to the managers have lost one of their two addresses
+     */
+    public void onAddressChange(boolean reconnect) {
         loop.execute(() -> {
-            relays.reconnect();
+            if (reconnect) {
+                relays.reconnect();
+            } else {
+                relays.verify();
+            }
             forEachConnection(connection -> connection.handle(new PathEvent.NetworkChanged()));
         });
     }
@@ -221,8 +243,24 @@ public final class PeerConnectionManager implements AutoCloseable {
         loop.execute(() -> slot(InterfaceSlot.MAIN).peers().values().forEach(peer -> peer.connection.announce()));
     }
 
-    void configure(NodeEndpoints endpoints, List<RelayAddress> relayAddresses) {
+    /** Passes the counters of the main interface to its connections. */
+    void onTrafficSample(Map<PublicKey, PeerTraffic> traffic) {
         loop.execute(() -> {
+            for (Peer peer : slot(InterfaceSlot.MAIN).peers().values()) {
+                PeerTraffic sample = traffic.get(peer.connection.config().peerKey());
+                if (sample != null) {
+                    peer.connection.onTrafficSample(sample);
+                }
+            }
+        });
+    }
+
+    void configure(NodeEndpoints endpoints, int mtu, List<RelayAddress> relayAddresses) {
+        loop.execute(() -> {
+            if (mtu != interfaceMtu) {
+                interfaceMtu = mtu;
+                forEachConnection(connection -> connection.handle(new PathEvent.NetworkChanged()));
+            }
             isBehindNat = endpoints.reflexive() != null;
             slots.values().forEach(slot -> slot.port().setAddresses(endpoints.addresses()));
             relays.setRelays(relayAddresses);
@@ -249,7 +287,7 @@ public final class PeerConnectionManager implements AutoCloseable {
         } else if (!updates.isEmpty()) {
             loop.execute(() -> updates.forEach(
                     update -> Objects.requireNonNull(slot.peers().get(RelayFrame.bits(update.peer())))
-                            .observe(update.entry(), update.isLive())));
+                            .observe(update.entry(), update.time())));
         }
         return updates.stream()
                 .filter(update -> slot.handles().containsKey(update.peer()))
@@ -277,7 +315,7 @@ public final class PeerConnectionManager implements AutoCloseable {
             peer.isCommitted = false;
             uncommitted.add(peer);
         }
-        peer.observe(update.entry(), update.isLive());
+        peer.observe(update.entry(), update.time());
         peer.connection.configure(update.config());
     }
 
@@ -357,16 +395,17 @@ public final class PeerConnectionManager implements AutoCloseable {
             relays.onFrame(datagram, sender);
             return;
         }
-        StunMessage.parse(datagram).ifPresent(message -> {
-            Peer peer = ConnectivityCheck.claimedSender(message, self)
+        StunMessage check = CheckEnvelope.unwrap(datagram).orElse(null);
+        if (check != null) {
+            ConnectivityCheck.claimedSender(check, self)
                     .map(node -> slot(id).peers().get(RelayFrame.bits(node)))
-                    .orElse(null);
-            if (peer == null) {
-                relays.onStunMessage(message, sender);
-            } else {
-                peer.onDirectMessage(message, socket, sender);
-            }
-        });
+                    .ifPresent(peer -> peer.onDirectMessage(check, socket, sender));
+        } else if (WireGuardMessageType.of(datagram) != WireGuardMessageType.NONE) {
+            Optional.ofNullable(draining.get(Endpoint.of(sender)))
+                    .ifPresent(peer -> peer.connection.onRelayedPacket(datagram));
+        } else {
+            StunMessage.parse(datagram).ifPresent(message -> relays.onStunMessage(message, sender));
+        }
     }
 
     private final class RelayListener implements RelayClient.Listener {
@@ -408,9 +447,8 @@ public final class PeerConnectionManager implements AutoCloseable {
         private long correctedAt = PathState.NEVER;
         private boolean isCommitted;
 
-        // The peer's last direct message came from this endpoint to this socket, so packets to it leave from there.
-        private @Nullable Endpoint replyEndpoint;
-        private @Nullable UdpSocket replySocket;
+        /** The socket that got the last check from each of the peer's endpoints. Packets to it leave from there. */
+        private final Map<Endpoint, UdpSocket> replySockets = new HashMap<>();
 
         Peer(Slot slot, NodeId node, long bits, PeerConnection.Config config) throws IOException {
             this.slot = slot;
@@ -419,19 +457,19 @@ public final class PeerConnectionManager implements AutoCloseable {
             connection = new PeerConnection(self, node, config, this, holdBudget);
             timer = loop.newTimer(connection::onTimer);
             proxy = bindProxy(this::onProxyDatagram);
-            snapshot = new ConnectionSnapshot(connection.state(), Endpoint.of(proxy.localAddress()), null);
+            snapshot = new ConnectionSnapshot(connection.state(), Endpoint.of(proxy.localAddress()), null, 0);
         }
 
         private void publish() {
-            snapshot = new ConnectionSnapshot(connection.state(), snapshot.proxy(), observed);
+            snapshot = new ConnectionSnapshot(connection.state(), snapshot.proxy(), observed, connection.reducedMtu());
         }
 
         /** Takes note of WireGuard's entry, and has its endpoint corrected if it has roamed off the selected path. */
-        void observe(@Nullable ObservedPeerState entry, boolean isLive) {
+        void observe(@Nullable ObservedPeerState entry, Instant time) {
             Endpoint previous = observed;
-            Endpoint current = entry != null && isLive ? entry.remoteEndpoint() : null;
+            Endpoint current = entry != null && entry.isLive(time) ? entry.remoteEndpoint() : null;
             observed = current;
-            connection.observe(entry, isLive);
+            connection.observe(entry, time);
             publish();
             PathState state = connection.state();
             boolean roamedAway = current != null
@@ -455,24 +493,24 @@ public final class PeerConnectionManager implements AutoCloseable {
             if (isCommitted && !endpoint.address().isLoopback()) {
                 connection.onStunMessage(message, new NetworkPath.Direct(endpoint), (response, isFresh) -> {
                     if (isFresh) {
-                        replyEndpoint = endpoint;
-                        replySocket = socket;
+                        if (replySockets.size() == MAX_REPLY_SOCKETS) {
+                            replySockets.clear();
+                        }
+                        replySockets.put(endpoint, socket);
                     }
-                    socket.send(sender, response);
+                    socket.sendUnbatched(sender, CheckEnvelope.wrap(response, 0));
                 });
             }
         }
 
         void onRelayedPayload(ByteBuf payload, NodeId relay) {
-            if (WireGuardMessageType.of(payload) != WireGuardMessageType.NONE) {
+            StunMessage check = CheckEnvelope.unwrap(payload).orElse(null);
+            if (check == null) {
                 connection.onRelayedPacket(payload);
             } else if (isCommitted) {
                 NetworkPath path = new NetworkPath.Relayed(relay);
-                StunMessage.parse(payload)
-                        .ifPresent(message -> connection.onStunMessage(
-                                message,
-                                path,
-                                (response, isFresh) -> sendToPeer(path, Unpooled.wrappedBuffer(response))));
+                connection.onStunMessage(
+                        check, path, (response, isFresh) -> sendToPeer(path, CheckEnvelope.wrap(response, 0)));
             }
         }
 
@@ -484,7 +522,9 @@ public final class PeerConnectionManager implements AutoCloseable {
         @Override
         public long checkIntervalMillis() {
             long scaled = activeCount * CHECK_INTERVAL_MILLIS_PER_CONNECTION;
-            return Math.min(Math.max(scaled, MIN_CHECK_INTERVAL_MILLIS), PeerConnection.MAX_CHECK_INTERVAL_MILLIS);
+            return Math.min(
+                    Math.max(scaled, PeerConnection.MIN_CHECK_INTERVAL_MILLIS),
+                    PeerConnection.MAX_CHECK_INTERVAL_MILLIS);
         }
 
         @Override
@@ -504,10 +544,33 @@ public final class PeerConnectionManager implements AutoCloseable {
             } else {
                 Endpoint endpoint = ((NetworkPath.Direct) path).endpoint();
                 // The peer's firewall must be able to separate checks from WireGuard's packets.
-                slot.port()
-                        .prefer(endpoint.equals(replyEndpoint) ? replySocket : null)
-                        .sendUnbatched(endpoint.toSocketAddress(), packet);
+                socketFor(endpoint).sendUnbatched(endpoint.toSocketAddress(), packet);
             }
+        }
+
+        /** Relayed traffic is fragmented wherever a probe is, so the probe shows whether that works. */
+        @Override
+        public void sendProbe(NetworkPath path, ByteBuf packet) {
+            if (path instanceof NetworkPath.Direct direct) {
+                socketFor(direct.endpoint()).sendUnfragmented(direct.endpoint().toSocketAddress(), packet);
+            } else {
+                sendToPeer(path, packet);
+            }
+        }
+
+        private UdpSocket socketFor(Endpoint endpoint) {
+            return slot.port().prefer(replySockets.get(endpoint));
+        }
+
+        @Override
+        public int interfaceMtu() {
+            return interfaceMtu;
+        }
+
+        @Override
+        public void onMtuChange() {
+            publish();
+            listener.onConnectionChange(node, true);
         }
 
         @Override
@@ -539,6 +602,9 @@ public final class PeerConnectionManager implements AutoCloseable {
                     && after.phase() != PathPhase.UNREACHABLE) {
                 relays.verify();
             }
+            if (event instanceof PathEvent.BetterPathAnswered && before.path() instanceof NetworkPath.Direct old) {
+                drain(old.endpoint());
+            }
             // A check on an idle connection suggests traffic that bypasses the agent.
             boolean mayHaveTraffic = after.phase() == PathPhase.IDLE && event instanceof PathEvent.CheckReceived;
             boolean becameSuspect = after.isSuspect() && !before.isSuspect();
@@ -551,7 +617,21 @@ public final class PeerConnectionManager implements AutoCloseable {
             }
         }
 
+        /**
+         * Leaves a path that still works. Each packet in flight on it would make WireGuard roam back, and its next packet would
+         * do the same to the peer. Through the proxy, those packets still arrive, and the replies take the new path.
+         */
+        private void drain(Endpoint old) {
+            draining.put(old, this);
+            loop.newTimer(() -> {
+                        draining.remove(old);
+                        listener.onConnectionChange(node, false);
+                    })
+                    .schedule(DRAIN_MILLIS);
+        }
+
         void close() {
+            draining.values().removeIf(this::equals);
             slot.peers().remove(bits);
             activeCount -= connection.state().phase() == PathPhase.IDLE ? 0 : 1;
             connection.discardHeld();

@@ -15,6 +15,7 @@ import io.wgfabric.agent.internal.firewall.PacketFilterStatus;
 import io.wgfabric.agent.internal.firewall.PortSharingRules;
 import io.wgfabric.agent.internal.host.HostNetwork;
 import io.wgfabric.agent.internal.host.PortSharing;
+import io.wgfabric.agent.internal.host.SharedPorts;
 import io.wgfabric.agent.internal.paths.PingProber;
 import io.wgfabric.agent.internal.settings.HostSettingsStore;
 import io.wgfabric.agent.internal.wireguard.RouteConfig;
@@ -149,7 +150,7 @@ public final class HostConfigurator implements HostNetwork {
     }
 
     @Override
-    public String sharePorts(Map<Integer, Integer> ports) {
+    public String sharePorts(SharedPorts ports) {
         return portSharing == null ? "" : portSharing.apply(ports);
     }
 

@@ -104,7 +104,7 @@ public final class ReconcileLoop {
     private final ListenPortSelector ports;
 
     private final ImportedServerDetector importedServer;
-    private final RoamingDetector roaming = new RoamingDetector();
+    private final RoamingDetector roaming;
     private final Optional<HealthFile> healthFile = HealthFile.fromEnvironment();
 
     private volatile String lastRoutingError = "";
@@ -154,6 +154,7 @@ public final class ReconcileLoop {
                 .map(packets -> new ChangedPeerTracker.ActivityCounters(packets, DnsConfigurator.resolverVersion())));
         importedServer = new ImportedServerDetector(identity.interfaceName());
         this.paths = paths;
+        roaming = new RoamingDetector(() -> routing.sourceAddresses(client.managers()));
         enforcer = new AccessEnforcer(tunnel, host, gateway, paths, reporter::setFilterStatus);
         ports = new ListenPortSelector(identity);
 
@@ -272,6 +273,7 @@ public final class ReconcileLoop {
     }
 
     private Duration runPass(Netmap netmap, Member self) throws IOException {
+        paths.sampleTraffic(tunnel);
         boolean idle = paths.isIdle() && reportedIdle && partialFailure() == null;
         PeerSubset subset = scope.next(netmap, self, paths.takeUnsettled(netmap), idle, clock.nanoTime());
         if (subset != null && subset.idle()) {
@@ -279,7 +281,7 @@ public final class ReconcileLoop {
             // Another program may have rewritten the hosts file.
             host.updateNames(netmap);
             scope.markConverged(netmap);
-            return scope.untilResync(clock.nanoTime());
+            return untilNextPass();
         }
         Pass pass = enforce(observe(netmap, self, subset));
         if (pass == null) {
@@ -374,10 +376,13 @@ public final class ReconcileLoop {
 
     /** Handles an IP address change of this host or a manager. */
     private void handleRoaming(InterfaceSnapshot observed) {
-        if (roaming.update(networks.addresses(), observed.managerAddresses(), observed.takenAt())) {
+        RoamingDetector.Change change =
+                roaming.update(networks.addresses(), observed.managerAddresses(), observed.takenAt());
+        if (change != RoamingDetector.Change.NONE) {
+            boolean reconnect = change == RoamingDetector.Change.MANAGER_CONNECTIONS;
             tunnel.apply(RoamingDetector.resetEndpoints(observed.actual()));
-            paths.onAddressChange();
-            reporter.onAddressChange();
+            paths.onAddressChange(reconnect);
+            reporter.onAddressChange(reconnect);
         }
         if (isAnnouncing(observed.takenAt())) {
             paths.announce();
@@ -396,7 +401,7 @@ public final class ReconcileLoop {
         NodeId exit = pass.isFull() ? routing.loadExitNode(self) : null;
         Collection<Prefix> excluded =
                 pass.isFull() ? routing.loadExcludedRanges(netmap, self, networks.attached()) : List.of();
-        int mtu = MtuCalculator.mtu(netmap.mtu(), self.endpoints());
+        int mtu = pass.isFull() ? MtuCalculator.mtu(netmap.mtu(), self.endpoints()) : netmap.mtu();
         var context = new DesiredTunnelStateFactory.LocalContext(
                 paths.selected(), paths.hub(), mtu, excluded, exit, pskCache::get);
         DesiredWireGuardState desired = DesiredTunnelStateFactory.of(netmap, self, rotator.keys(), context);
@@ -519,10 +524,14 @@ public final class ReconcileLoop {
         return !after.hasSameProgress(before);
     }
 
+    private Duration untilNextPass() {
+        Duration resync = scope.untilResync(clock.nanoTime());
+        return ReconcileScheduler.min(paths.nextDelay().orElse(resync), resync);
+    }
+
     /** Returns the delay before the next reconcile pass. If this pass converged, the next may be incremental. */
     private Duration scheduleNext(Pass pass, DesiredWireGuardState desired, ReconcilePlan plan, boolean progressed) {
-        Duration resync = scope.untilResync(clock.nanoTime());
-        Duration delay = ReconcileScheduler.min(paths.nextDelay().orElse(resync), resync);
+        Duration delay = untilNextPass();
         boolean rotates = pass.self().rotation() != null || desired.spare() != null;
         if (plan.convergesWhenApplied()
                 && (pass.self().rotation() == null || plan.changes().isEmpty())) {

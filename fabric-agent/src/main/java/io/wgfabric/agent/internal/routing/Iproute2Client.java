@@ -22,6 +22,7 @@ public final class Iproute2Client {
     private static final Pattern HEADER = Pattern.compile("\\d+: ([^:@ ]+)(?:@[^: ]+)?: <([A-Z0-9_,-]*)> mtu (\\d+)");
     private static final Pattern OVERLAY_ADDRESS =
             Pattern.compile("\\s*inet6? ([0-9a-f.:]+)/(?:32|128) .*scope global(?!.* deprecated).*");
+    private static final Pattern ROUTE_MTU = Pattern.compile(" mtu (\\d{1,5})");
     private static final Pattern SOURCE = Pattern.compile(" src ([0-9a-f.:]+)");
 
     /**
@@ -128,7 +129,11 @@ public final class Iproute2Client {
             destination = Address.parse(target).toPrefix();
         }
         Matcher source = SOURCE.matcher(line);
-        return new IpRoute(destination, source.find() ? Address.parse(source.group(1)) : null);
+        Matcher mtu = ROUTE_MTU.matcher(line);
+        return new IpRoute(
+                destination,
+                source.find() ? Address.parse(source.group(1)) : null,
+                mtu.find() ? Integer.parseInt(mtu.group(1)) : 0);
     }
 
     /** Tries to create a kernel WireGuard interface. The caller must check the result. */
@@ -247,8 +252,9 @@ public final class Iproute2Client {
         String table = " table " + table(change.destination().length() == 0);
         if (change instanceof WireGuardChange.PutRoute put) {
             String source = put.source() == null ? "" : " src " + put.source();
+            String mtu = put.mtu() == 0 ? "" : " mtu " + put.mtu();
             int metric = put.slot() == ObservedWireGuardState.MAIN ? MAIN_METRIC : SPARE_METRIC;
-            return "route replace " + put.destination() + " dev " + name + source + " metric " + metric + table;
+            return "route replace " + put.destination() + " dev " + name + source + " metric " + metric + mtu + table;
         }
         return "route del " + change.destination() + " dev " + name + table;
     }

@@ -6,6 +6,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.system.InterfaceClassifier;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Files;
@@ -99,12 +100,13 @@ public final class LocalNetworkMonitor {
         return ipv6Disabled ? desired.withoutIpv6() : desired;
     }
 
-    /** Returns the current addresses of this host, excluding overlay addresses. */
+    /** Returns the current addresses of this host, except those on the overlay and on container networks. */
     public Set<Address> addresses() {
         Set<String> overlayInterfaces =
                 interfaceName == null ? Set.of() : WireGuardBackendFactory.allInterfaces(interfaceName);
         return LocalSubnets.attached().stream()
-                .filter(entry -> !overlayInterfaces.contains(entry.interfaceName()))
+                .filter(entry -> !overlayInterfaces.contains(entry.interfaceName())
+                        && !InterfaceClassifier.isContainerNetwork(entry.interfaceName()))
                 .map(LocalSubnets.AttachedAddress::address)
                 .collect(Collectors.toUnmodifiableSet());
     }

@@ -9,31 +9,54 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Detects that the address of this host or of a manager has changed. Peers learn a new address only from a packet sent
  * from it, so a manager then sends announcements to all of them. They are repeated for a short period,
- * because a new address often appears before its route. Performs no I/O; not thread-safe.
+ * because a new address often appears before its route. Not thread-safe.
  */
 public final class RoamingDetector {
     private static final Duration ANNOUNCE_PERIOD = Duration.ofSeconds(5);
     public static final Duration ANNOUNCE_INTERVAL = Duration.ofMillis(500);
 
+    private final Supplier<Set<Address>> sourceLookup;
+    private Set<Address> sources = Set.of();
     private @Nullable Set<Address> addresses;
     private Map<NodeId, Address> managers = Map.of();
     private Instant announceUntil = Instant.MIN;
 
-    /** Records the current underlay addresses of this host and the managers. Returns whether any address changed. */
-    public boolean update(Set<Address> localAddresses, Map<NodeId, Address> managerAddresses, Instant now) {
-        boolean moved = (addresses != null && !localAddresses.equals(addresses)) || hasManagerMoved(managerAddresses);
+    /** What a change of addresses affects. */
+    public enum Change {
+        NONE,
+        /** The paths to peers, as when a second network appears. Connections to the managers stay usable. */
+        PEER_PATHS,
+        /** Those paths, and the connections to the managers. */
+        MANAGER_CONNECTIONS
+    }
+
+    /** @param sourceLookup returns the local addresses from which this host now reaches the managers; empty if unknown */
+    public RoamingDetector(Supplier<Set<Address>> sourceLookup) {
+        this.sourceLookup = sourceLookup;
+    }
+
+    /** Records the current underlay addresses of this host and the managers. */
+    public Change update(Set<Address> localAddresses, Map<NodeId, Address> managerAddresses, Instant now) {
+        boolean managerMoved = hasManagerMoved(managerAddresses);
+        boolean hostMoved = addresses != null && !localAddresses.equals(addresses);
+        Set<Address> previous = sources;
+        sources = sourceLookup.get().stream().filter(localAddresses::contains).collect(Collectors.toSet());
+        boolean sourceChanged = (hostMoved || isAnnouncing(now)) && !sources.equals(previous);
         addresses = localAddresses;
         managers = managerAddresses;
-        if (moved) {
-            announceUntil = now.plus(ANNOUNCE_PERIOD);
+        if (!managerMoved && !hostMoved && !sourceChanged) {
+            return Change.NONE;
         }
-        return moved;
+        announceUntil = now.plus(ANNOUNCE_PERIOD);
+        return managerMoved || sourceChanged || sources.isEmpty() ? Change.MANAGER_CONNECTIONS : Change.PEER_PATHS;
     }
 
     /** Returns whether the address of any of these managers has changed since the last {@link #update}. */

@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param sparePsk the pair's PSK on the spare interface, with the same conventions
  * @param onDemand whether the agent selects the endpoints, which then replace even those that WireGuard has learned.
  *     False for devices and plain WireGuard nodes
+ * @param mtu the MTU of the routes to the allowed IPs, or 0 for that of the interface
  */
 public record DesiredPeer(
         String nodeId,
@@ -36,7 +37,8 @@ public record DesiredPeer(
         int keepaliveSeconds,
         @Nullable PresharedKey mainPsk,
         @Nullable PresharedKey sparePsk,
-        boolean onDemand) {
+        boolean onDemand,
+        int mtu) {
 
     public DesiredPeer {
         allowedIps = Collections.unmodifiableSet(new TreeSet<>(allowedIps));
@@ -66,7 +68,8 @@ public record DesiredPeer(
                 keepaliveSeconds,
                 mainPsk,
                 sparePsk,
-                onDemand);
+                onDemand,
+                mtu);
     }
 
     @Nullable PresharedKey psk(int slotIndex) {

@@ -29,6 +29,9 @@ public record ObservedPeerState(
     /** The age after which WireGuard stops using a session (REJECT_AFTER_TIME). */
     public static final Duration SESSION_LIFETIME = Duration.ofMinutes(3);
 
+    /** REKEY_AFTER_TIME, plus the time for a keepalive to trigger the handshake and for one retry. */
+    private static final Duration RENEWED_WITHIN = Duration.ofSeconds(140);
+
     public ObservedPeerState {
         allowedIps = Collections.unmodifiableSet(new TreeSet<>(allowedIps));
     }
@@ -52,5 +55,10 @@ public record ObservedPeerState(
     /** Returns whether the session from the latest handshake can still carry packets. */
     public boolean isLive(Instant now) {
         return lastHandshake != null && !lastHandshake.plus(SESSION_LIFETIME).isBefore(now);
+    }
+
+    /** Returns whether WireGuard would have completed another handshake by now if the tunnel is in use. */
+    public boolean needsHandshake(Instant now) {
+        return lastHandshake == null || lastHandshake.plus(RENEWED_WITHIN).isBefore(now);
     }
 }

@@ -102,18 +102,20 @@ public final class Reconciler {
             ObservedWireGuardState actual,
             PeerMigrationPlanner assignment,
             List<WireGuardChange> changes) {
-        Map<Prefix, IpRoute> desiredRoutes = poolRoutes(desired);
+        Map<Prefix, IpRoute> desiredRoutes = mainRoutes(desired);
         desiredRoutes.forEach((prefix, route) -> {
             if (!Objects.equals(route, actual.main().routes().get(prefix))) {
-                changes.add(new WireGuardChange.PutRoute(MAIN, prefix, route.source()));
+                changes.add(new WireGuardChange.PutRoute(MAIN, prefix, route.source(), route.mtu()));
             }
         });
         Map<Prefix, IpRoute> spareRoutes = actual.spare().routes();
         for (Prefix prefix : assignment.sparePrefixes()) {
             Address source = desired.sourceFor(prefix);
+            IpRoute onMain = desiredRoutes.get(prefix);
+            int mtu = onMain == null ? 0 : onMain.mtu();
             // A spare interface that is being retired only has routes removed.
-            if (desired.spare() != null && !Objects.equals(new IpRoute(prefix, source), spareRoutes.get(prefix))) {
-                changes.add(new WireGuardChange.PutRoute(SPARE, prefix, source));
+            if (desired.spare() != null && !Objects.equals(new IpRoute(prefix, source, mtu), spareRoutes.get(prefix))) {
+                changes.add(new WireGuardChange.PutRoute(SPARE, prefix, source, mtu));
             }
         }
         for (Prefix prefix : spareRoutes.keySet()) {
@@ -125,7 +127,7 @@ public final class Reconciler {
 
     private static void removeRoutes(
             DesiredWireGuardState desired, ObservedInterfaceState main, List<WireGuardChange> changes) {
-        Map<Prefix, IpRoute> desiredRoutes = poolRoutes(desired);
+        Map<Prefix, IpRoute> desiredRoutes = mainRoutes(desired);
         for (Prefix prefix : main.routes().keySet()) {
             if (!desiredRoutes.containsKey(prefix)) {
                 changes.add(new WireGuardChange.RemoveRoute(MAIN, prefix));
@@ -133,14 +135,18 @@ public final class Reconciler {
         }
     }
 
-    private static Map<Prefix, IpRoute> poolRoutes(DesiredWireGuardState desired) {
+    /** Returns the routes to the pools, and to each peer whose path has a lower MTU than the interface. */
+    private static Map<Prefix, IpRoute> mainRoutes(DesiredWireGuardState desired) {
         Map<Prefix, IpRoute> routes = new TreeMap<>();
-        for (Prefix pool : desired.pools()) {
-            Address source = desired.sourceFor(pool);
-            if (source != null) {
-                routes.put(pool, new IpRoute(pool, source));
+        desired.pools().forEach(pool -> routes.put(pool, new IpRoute(pool, desired.sourceFor(pool), 0)));
+        for (DesiredPeer peer : desired.peers()) {
+            if (peer.mtu() > 0 && peer.mtu() < desired.mtu()) {
+                peer.allowedIps()
+                        .forEach(prefix ->
+                                routes.put(prefix, new IpRoute(prefix, desired.sourceFor(prefix), peer.mtu())));
             }
         }
+        routes.values().removeIf(route -> route.source() == null);
         return routes;
     }
 }

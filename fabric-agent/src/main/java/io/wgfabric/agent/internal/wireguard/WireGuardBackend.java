@@ -2,7 +2,9 @@ package io.wgfabric.agent.internal.wireguard;
 
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -28,6 +30,15 @@ public interface WireGuardBackend {
     /** Returns the interface state with only the given peers, which may be cheaper than {@link #read()}. */
     default ObservedWireGuardState read(Set<PublicKey> peers) {
         return read().filterPeers(peers);
+    }
+
+    /** Returns the counters of each peer of the main interface, which may be much cheaper than {@link #read()}. */
+    default Map<PublicKey, PeerTraffic> traffic() {
+        Map<PublicKey, PeerTraffic> traffic = new HashMap<>();
+        read().main()
+                .peers()
+                .forEach((key, peer) -> traffic.put(key, new PeerTraffic(peer.receivedBytes(), peer.sentBytes())));
+        return traffic;
     }
 
     /**

@@ -210,7 +210,7 @@ public sealed interface WireGuardChange {
     }
 
     /** Adds a route, or atomically replaces the route to the same destination. */
-    record PutRoute(int slot, Prefix destination, @Nullable Address source) implements RouteChange {}
+    record PutRoute(int slot, Prefix destination, @Nullable Address source, int mtu) implements RouteChange {}
 
     record RemoveRoute(int slot, Prefix destination) implements RouteChange {}
 }

@@ -120,15 +120,15 @@ class BackendSubprocessCountTest {
         Prefix v4Prefix = Address.parse("100.64.0.77").toPrefix();
         Prefix v6Prefix = Address.parse("fd77:1::77").toPrefix();
         List<WireGuardChange> moves = List.of(
-                new WireGuardChange.PutRoute(ObservedWireGuardState.SPARE, v4Prefix, node.v4),
-                new WireGuardChange.PutRoute(ObservedWireGuardState.SPARE, v6Prefix, node.v6),
-                new WireGuardChange.PutRoute(ObservedWireGuardState.MAIN, v4Prefix, node.v4),
+                new WireGuardChange.PutRoute(ObservedWireGuardState.SPARE, v4Prefix, node.v4, 0),
+                new WireGuardChange.PutRoute(ObservedWireGuardState.SPARE, v6Prefix, node.v6, 0),
+                new WireGuardChange.PutRoute(ObservedWireGuardState.MAIN, v4Prefix, node.v4, 0),
                 new WireGuardChange.RemoveRoute(ObservedWireGuardState.MAIN, v4Prefix));
         assertEquals(SINGLE_IP_CALL, startedBy(node, () -> node.backend().apply(moves)));
         ObservedWireGuardState after = node.backend().read();
         assertEquals(before.main().routes(), after.main().routes());
         assertEquals(Set.of(v4Prefix, v6Prefix), after.spare().routes().keySet());
-        assertEquals(new IpRoute(v6Prefix, node.v6), after.spare().routes().get(v6Prefix));
+        assertEquals(new IpRoute(v6Prefix, node.v6, 0), after.spare().routes().get(v6Prefix));
     }
 
     /**
@@ -154,11 +154,11 @@ class BackendSubprocessCountTest {
         Address v4 = Address.parse("100.64.0.1");
         Map<Prefix, IpRoute> routes = Map.of(
                 Prefix.parse("0.0.0.0/0"),
-                new IpRoute(Prefix.parse("0.0.0.0/0"), v4),
+                new IpRoute(Prefix.parse("0.0.0.0/0"), v4, 0),
                 Prefix.parse("100.64.0.0/16"),
-                new IpRoute(Prefix.parse("100.64.0.0/16"), v4),
+                new IpRoute(Prefix.parse("100.64.0.0/16"), v4, 0),
                 Prefix.parse("::/0"),
-                new IpRoute(Prefix.parse("::/0"), Address.parse("fd77:1::1")));
+                new IpRoute(Prefix.parse("::/0"), Address.parse("fd77:1::1"), 0));
         assertEquals(new LinkSnapshot(new LinkState(true, 1420, Set.of(v4)), routes), snapshots.get("wgf0"));
         assertEquals(new LinkSnapshot(new LinkState(false, 1400, Set.of()), Map.of()), snapshots.get("wgf1"));
     }

@@ -351,7 +351,8 @@ public final class WireGuardTestbed implements AutoCloseable {
                     initiates ? 25 : 0,
                     psk,
                     psk,
-                    false);
+                    false,
+                    0);
         }
 
         /** Returns the processes in this namespace whose command line contains the given text. */

@@ -49,7 +49,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class DesiredTunnelStateFactoryTest {
-    private static final PeerPath DIRECT = new PeerPath(Endpoint.parse("192.0.2.2:51820"), null, false, 0);
+    private static final PeerPath DIRECT = new PeerPath(Endpoint.parse("192.0.2.2:51820"), null, false, 0, 0);
 
     private final WireGuardKeys ownKeys = WireGuardKeys.generate();
     private final NodePublicKeys otherKeys = WireGuardKeys.generate().publicKeys();

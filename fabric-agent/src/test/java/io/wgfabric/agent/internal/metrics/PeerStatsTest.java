@@ -132,10 +132,10 @@ class PeerStatsTest {
                 List.of(),
                 List.of(new RelayStatus(relay, RelayStatus.Transport.TLS, null)),
                 List.of(
-                        new PathReport.Connection(NodeId.of(2), PathPhase.DIRECT, null, proxy),
-                        new PathReport.Connection(relay, PathPhase.RELAYED, relay, null),
-                        new PathReport.Connection(NodeId.of(4), PathPhase.UNREACHABLE, null, null),
-                        new PathReport.Connection(NodeId.of(5), PathPhase.CONNECTING, null, null)),
+                        new PathReport.Connection(NodeId.of(2), PathPhase.DIRECT, null, proxy, 0),
+                        new PathReport.Connection(relay, PathPhase.RELAYED, relay, null, 0),
+                        new PathReport.Connection(NodeId.of(4), PathPhase.UNREACHABLE, null, null, 0),
+                        new PathReport.Connection(NodeId.of(5), PathPhase.CONNECTING, null, null, 0)),
                 List.of());
 
         PeerStats stats =

@@ -234,12 +234,13 @@ final class PathSelectorTest implements PeerConnectionManager.Listener {
         Endpoint endpoint = Endpoint.parse("192.0.2.4:4500");
         session(plain, 1_000);
         Member rotating = member(3, NodeRole.PEER, "192.0.2.3", null, KeyRotation.Phase.MOVE_OUT);
-        assertEquals(new PeerPath(endpoint, null, false, 0), pathBetween(rotating, plain));
+        assertEquals(new PeerPath(endpoint, null, false, 0, 0), pathBetween(rotating, plain));
         assertEquals(
-                new PeerPath(endpoint, null, false, FixedTunnel.KEEPALIVE_SECONDS), pathBetween(behindNat(3), plain));
+                new PeerPath(endpoint, null, false, FixedTunnel.KEEPALIVE_SECONDS, 0),
+                pathBetween(behindNat(3), plain));
 
         Member withoutAddress = plain.withEndpoints(NodeEndpoints.fixedAt(List.of(), 4500));
-        assertEquals(new PeerPath(null, null, false, 0), pathBetween(behindNat(3), withoutAddress, hub(1)));
+        assertEquals(new PeerPath(null, null, false, 0, 0), pathBetween(behindNat(3), withoutAddress, hub(1)));
     }
 
     @Test
@@ -267,11 +268,11 @@ final class PathSelectorTest implements PeerConnectionManager.Listener {
         assertEquals(
                 roamed,
                 PathSelector.endpoint(
-                        input, other, InterfaceSlot.MAIN, new ConnectionSnapshot(PathState.IDLE, proxy, null)));
+                        input, other, InterfaceSlot.MAIN, new ConnectionSnapshot(PathState.IDLE, proxy, null, 0)));
         assertEquals(
                 proxy,
                 PathSelector.endpoint(
-                        input, other, InterfaceSlot.MAIN, new ConnectionSnapshot(PathState.IDLE, proxy, roamed)));
+                        input, other, InterfaceSlot.MAIN, new ConnectionSnapshot(PathState.IDLE, proxy, roamed, 0)));
     }
 
     @Test

@@ -13,6 +13,7 @@ import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -103,14 +104,16 @@ class PeerConnectionSimulationTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {10, 200, 1_000})
-    void failsOverAtAnyPacketRateAndReturnsWithoutLoss(int intervalMillis) {
+    @CsvSource({"10,false,2500", "200,false,2500", "1000,false,2500", "10,true,3000", "200,true,3000", "1000,true,3000"
+    })
+    void failsOverAtAnyPacketRateAndReturnsWithoutLoss(int intervalMillis, boolean samplesTraffic, int outageMillis) {
         for (int seed = 0; seed < SEEDS / 3; seed++) {
             SimulatedTunnel tunnel = tunnel(Network.OPEN, seed);
+            tunnel.samplesTraffic = samplesTraffic;
             stream(tunnel, intervalMillis, 4_000 + seed * 37L);
             tunnel.a.acceptsDirect = seed % 3 == 0;
             tunnel.b.acceptsDirect = seed % 3 == 1;
-            stream(tunnel, intervalMillis, 2_500);
+            stream(tunnel, intervalMillis, outageMillis);
             int first = tunnel.a.send();
             tunnel.b.send();
             stream(tunnel, intervalMillis, 5_000);
@@ -274,6 +277,49 @@ class PeerConnectionSimulationTest {
             tunnel.a.send();
             tunnel.run(1_000);
             assertEquals(Set.of(1, 2), tunnel.b.received.keySet(), "seed " + seed);
+        }
+    }
+
+    @Test
+    void trafficReplacesChecks() {
+        SimulatedTunnel tunnel = tunnel(Network.OPEN, 1);
+        tunnel.samplesTraffic = true;
+        stream(tunnel, 1_000, 5_000);
+        int before = tunnel.a.sentChecks.size() + tunnel.b.sentChecks.size();
+        stream(tunnel, 1_000, 20_000);
+        assertEquals(before, tunnel.a.sentChecks.size() + tunnel.b.sentChecks.size());
+    }
+
+    @Test
+    void followsThePathMtuDownAndUp() {
+        for (int mtu = 1_040; mtu < 1_420; mtu += 7) {
+            int datagramBytes = mtu + 32;
+            SimulatedTunnel tunnel = tunnel(Network.OPEN, mtu);
+            tunnel.directFilter = packet -> packet.readableBytes() > datagramBytes;
+            stream(tunnel, 200, 3_000);
+            assertEquals(mtu / 16 * 16, tunnel.a.connection.reducedMtu());
+            assertEquals(mtu / 16 * 16, tunnel.b.connection.reducedMtu());
+
+            tunnel.directFilter = packet -> packet.readableBytes() > 1_232;
+            stream(tunnel, 1_000, 36_000);
+            assertEquals(1_200, tunnel.a.connection.reducedMtu());
+
+            tunnel.directFilter = packet -> false;
+            stream(tunnel, 1_000, 33_000);
+            assertEquals(0, tunnel.a.connection.reducedMtu());
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1,4,RELAYED", "4,4,RELAYED", "1,2,DIRECT"})
+    void connectsThroughFirewallThatDropsMessageTypes(int first, int last, PathPhase expected) {
+        for (int seed = 0; seed < SEEDS / 10; seed++) {
+            SimulatedTunnel tunnel = tunnel(Network.OPEN, seed);
+            tunnel.directFilter = packet -> packet.getIntLE(0) >= first && packet.getIntLE(0) <= last;
+            stream(tunnel, 1_000, 12_000);
+            assertEquals(List.of(12, 12), List.of(tunnel.a.received.size(), tunnel.b.received.size()), "seed " + seed);
+            stream(tunnel, 1_000, 15_000);
+            assertEquals(List.of(expected, expected), List.of(tunnel.a.phase(), tunnel.b.phase()), "seed " + seed);
         }
     }
 }

@@ -3,12 +3,16 @@ package io.wgfabric.agent.internal.paths;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
+import io.wgfabric.agent.internal.wireguard.PeerTraffic;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.protocol.internal.crypto.PrivateKey;
+import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.relay.CheckEnvelope;
 import io.wgfabric.protocol.internal.relay.StunMessage;
 import java.security.SecureRandom;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -19,6 +23,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Semaphore;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -44,6 +49,12 @@ final class SimulatedTunnel {
     long directDelay = 10;
     long relayDelay = 30;
     boolean relayWorks = true;
+
+    /** The packets that the direct path drops. */
+    Predicate<ByteBuf> directFilter = packet -> false;
+
+    /** Whether the ends sample WireGuard's counters, as on nodes with many connections. */
+    boolean samplesTraffic;
 
     /** The packets of all kinds that have left either host. */
     int packetsSent;
@@ -117,6 +128,7 @@ final class SimulatedTunnel {
             agent = () -> new PeerConnection(NodeId.of(number), NodeId.of(peer), config, this, new Semaphore(1_000));
             connection = agent.get();
             after(0, this::resync);
+            after(number * 300L, this::poll);
         }
 
         void restartAgent() {
@@ -194,6 +206,16 @@ final class SimulatedTunnel {
             sendStaged();
         }
 
+        private void poll() {
+            after(PathStateMachine.SAMPLE_INTERVAL_MILLIS, this::poll);
+            if (samplesTraffic) {
+                connection.onTrafficSample(new PeerTraffic(receivedBytes, sentBytes));
+            }
+            if (!hasSession && connection.state().isConnected()) {
+                reconcile();
+            }
+        }
+
         private void resync() {
             after(RESYNC_MILLIS, this::resync);
             reconcile();
@@ -204,7 +226,9 @@ final class SimulatedTunnel {
             if (agentRuns) {
                 Endpoint current = sendsToProxy ? Endpoint.parse("127.81.0.1:61000") : peerEndpoint;
                 connection.observe(
-                        new ObservedPeerState(Set.of(), current, 0, null, receivedBytes, sentBytes), hasSession);
+                        new ObservedPeerState(
+                                Set.of(), current, 0, hasSession ? Instant.EPOCH : null, receivedBytes, sentBytes),
+                        Instant.EPOCH);
                 boolean direct = connection.state().path() instanceof NetworkPath.Direct;
                 sendsToProxy = !direct || (!hasSession && sendsToProxy);
             }
@@ -233,7 +257,7 @@ final class SimulatedTunnel {
         @Override
         public void sendToPeer(NetworkPath path, ByteBuf packet) {
             packetsSent++;
-            StunMessage.parse(packet.copy()).ifPresent(sentChecks::add);
+            CheckEnvelope.unwrap(packet.copy()).ifPresent(sentChecks::add);
             ByteBuf copy = packet.copy();
             if (path instanceof NetworkPath.Direct) {
                 lastDirectSend = now;
@@ -243,11 +267,24 @@ final class SimulatedTunnel {
             }
         }
 
+        @Override
+        public void sendProbe(NetworkPath path, ByteBuf packet) {
+            sendToPeer(path, packet);
+        }
+
+        @Override
+        public int interfaceMtu() {
+            return Netmap.DEFAULT_MTU;
+        }
+
+        @Override
+        public void onMtuChange() {}
+
         private void receiveDirect(ByteBuf packet) {
-            if (!acceptsDirect || (isBehindNat && now - lastDirectSend > 30_000)) {
+            if (!acceptsDirect || directFilter.test(packet) || (isBehindNat && now - lastDirectSend > 30_000)) {
                 return;
             }
-            if (WireGuardMessageType.of(packet) == WireGuardMessageType.NONE) {
+            if (CheckEnvelope.unwrap(packet).isPresent()) {
                 receiveInAgent(packet, new NetworkPath.Direct(peerEndpoint));
             } else {
                 onWireGuardPacket(packet, false);
@@ -256,12 +293,12 @@ final class SimulatedTunnel {
 
         private void receiveInAgent(ByteBuf packet, NetworkPath path) {
             if (agentRuns) {
-                StunMessage.parse(packet)
+                CheckEnvelope.unwrap(packet)
                         .ifPresentOrElse(
                                 message -> connection.onStunMessage(
                                         message,
                                         path,
-                                        (response, isFresh) -> sendToPeer(path, Unpooled.wrappedBuffer(response))),
+                                        (response, isFresh) -> sendToPeer(path, CheckEnvelope.wrap(response, 0))),
                                 () -> connection.onRelayedPacket(packet));
             }
         }

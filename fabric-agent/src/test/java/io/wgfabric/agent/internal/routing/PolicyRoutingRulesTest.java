@@ -138,11 +138,11 @@ class PolicyRoutingRulesTest {
     @Test
     void parsesOnlyRoutesInOwnTables() {
         IpRoute exit = Iproute2Client.parseRoute("default table 5182 scope link src 10.9.0.1 metric 1000");
-        assertEquals(new IpRoute(Prefix.parse("0.0.0.0/0"), Address.parse("10.9.0.1")), exit);
+        assertEquals(new IpRoute(Prefix.parse("0.0.0.0/0"), Address.parse("10.9.0.1"), 0), exit);
         IpRoute exitV6 = Iproute2Client.parseRoute("default table 5182 src fd00::1 metric 500 pref medium");
         assertEquals(Prefix.parse("::/0"), Objects.requireNonNull(exitV6).destination());
         assertEquals(
-                new IpRoute(Prefix.parse("10.1.0.0/16"), null),
+                new IpRoute(Prefix.parse("10.1.0.0/16"), null, 0),
                 Iproute2Client.parseRoute("10.1.0.0/16 table 5181 scope link metric 1000"));
         for (String line : List.of(
                 "default scope link metric 1000",

@@ -1,8 +1,10 @@
 package io.wgfabric.agent.internal.underlay;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.agent.internal.underlay.RoamingDetector.Change;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Address;
 import java.time.Instant;
@@ -16,22 +18,33 @@ class RoamingDetectorTest {
     private static final Address NEW_ADDRESS = Address.parse("198.51.100.1");
     private static final NodeId MANAGER = new NodeId("n-0000000000001");
 
-    private final RoamingDetector detector = new RoamingDetector();
+    private Address source = OLD_ADDRESS;
+    private final RoamingDetector detector = new RoamingDetector(() -> Set.of(source));
 
     @Test
     void announcesChangedAddressButNotInitialAddress() {
-        assertFalse(detector.update(Set.of(OLD_ADDRESS), Map.of(), START));
-        assertFalse(detector.update(Set.of(OLD_ADDRESS), Map.of(), START));
+        assertEquals(Change.NONE, detector.update(Set.of(OLD_ADDRESS), Map.of(), START));
+        assertEquals(Change.NONE, detector.update(Set.of(OLD_ADDRESS), Map.of(), START));
         assertFalse(detector.isAnnouncing(START));
-        assertTrue(detector.update(Set.of(NEW_ADDRESS), Map.of(), START));
+        assertEquals(Change.MANAGER_CONNECTIONS, detector.update(Set.of(NEW_ADDRESS), Map.of(), START));
         assertTrue(detector.isAnnouncing(START.plusSeconds(4)));
         assertFalse(detector.isAnnouncing(START.plusSeconds(5)));
     }
 
     @Test
     void detectsManagerAddressChangeButNotFirstContact() {
-        assertFalse(detector.update(Set.of(OLD_ADDRESS), Map.of(), START));
-        assertFalse(detector.update(Set.of(OLD_ADDRESS), Map.of(MANAGER, OLD_ADDRESS), START));
-        assertTrue(detector.update(Set.of(OLD_ADDRESS), Map.of(MANAGER, NEW_ADDRESS), START));
+        assertEquals(Change.NONE, detector.update(Set.of(OLD_ADDRESS), Map.of(), START));
+        assertEquals(Change.NONE, detector.update(Set.of(OLD_ADDRESS), Map.of(MANAGER, OLD_ADDRESS), START));
+        assertEquals(
+                Change.MANAGER_CONNECTIONS, detector.update(Set.of(OLD_ADDRESS), Map.of(MANAGER, NEW_ADDRESS), START));
+    }
+
+    @Test
+    void keepsConnectionsUntilTheRouteUsesANewAddress() {
+        Set<Address> both = Set.of(OLD_ADDRESS, NEW_ADDRESS);
+        assertEquals(Change.NONE, detector.update(Set.of(OLD_ADDRESS), Map.of(), START));
+        assertEquals(Change.PEER_PATHS, detector.update(both, Map.of(), START));
+        source = NEW_ADDRESS;
+        assertEquals(Change.MANAGER_CONNECTIONS, detector.update(both, Map.of(), START.plusSeconds(1)));
     }
 }

@@ -82,7 +82,9 @@ public final class FakeWireGuardBackend
             } else if (change instanceof WireGuardChange.PutRoute put) {
                 require(interfaceFor(put).up, put);
                 require(put.source() == null || interfaceFor(put).addresses.contains(put.source()), put);
-                interfaceFor(put).routes.put(put.destination(), new IpRoute(put.destination(), put.source()));
+                interfaceFor(put)
+                        .routes
+                        .put(put.destination(), new IpRoute(put.destination(), put.source(), put.mtu()));
             } else if (change instanceof WireGuardChange.RemoveRoute remove) {
                 require(interfaceFor(remove).routes.remove(remove.destination()) != null, remove);
             }

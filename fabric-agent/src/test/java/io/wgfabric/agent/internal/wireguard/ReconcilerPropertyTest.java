@@ -327,7 +327,8 @@ class ReconcilerPropertyTest {
                             random.nextInt(2) * 25,
                             randomPsk(),
                             randomPsk(),
-                            false));
+                            false,
+                            0));
         }
 
         /** Returns a random PSK setting. It is one of two keys, "no PSK", or null for "not yet known". */
@@ -356,7 +357,8 @@ class ReconcilerPropertyTest {
                         peer.keepaliveSeconds(),
                         peer.mainPsk(),
                         PresharedKey.NONE,
-                        false));
+                        false,
+                        0));
             } else {
                 spare = KEYS.get(3 + random.nextInt(3));
             }
@@ -382,7 +384,7 @@ class ReconcilerPropertyTest {
                 case 0 -> backend.apply(List.of(new WireGuardChange.DeleteInterface(slot)));
                 case 1 -> backend.apply(List.of(new WireGuardChange.SetMtu(slot, 1300)));
                 case 2 ->
-                    backend.apply(List.of(new WireGuardChange.PutRoute(slot, Prefix.parse("100.64.9.9/32"), null)));
+                    backend.apply(List.of(new WireGuardChange.PutRoute(slot, Prefix.parse("100.64.9.9/32"), null, 0)));
                 default -> {
                     if (!backend.read().slot(slot).peers().containsKey(unknownPeer)) {
                         Set<Prefix> stolenPrefixes = Set.of(Prefix.parse("100.64.1.1/32"));

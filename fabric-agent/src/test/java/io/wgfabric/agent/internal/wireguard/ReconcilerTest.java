@@ -155,8 +155,8 @@ class ReconcilerTest {
         assertEquals(
                 List.of(
                         new WireGuardChange.SetKeepalive(0, PEER_MAIN, 0),
-                        new WireGuardChange.PutRoute(1, PEER_V4, V4),
-                        new WireGuardChange.PutRoute(1, PEER_V6, Address.parse("fd77::1"))),
+                        new WireGuardChange.PutRoute(1, PEER_V4, V4, 0),
+                        new WireGuardChange.PutRoute(1, PEER_V6, Address.parse("fd77::1"), 0)),
                 apply(moved).changes());
         assertTrue(apply(moved).isConverged());
     }
@@ -296,7 +296,7 @@ class ReconcilerTest {
 
     private static DesiredPeer withPsks(int slot, @Nullable PresharedKey main, @Nullable PresharedKey spare) {
         return new DesiredPeer(
-                "b", PEER_IPS, PEER_MAIN, PEER_SPARE, slot, ENDPOINT_A, ENDPOINT_B, 25, main, spare, false);
+                "b", PEER_IPS, PEER_MAIN, PEER_SPARE, slot, ENDPOINT_A, ENDPOINT_B, 25, main, spare, false, 0);
     }
 
     @Test

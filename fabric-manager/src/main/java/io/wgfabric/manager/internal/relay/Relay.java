@@ -13,6 +13,7 @@ import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.http.RestResponse;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
 import io.wgfabric.protocol.internal.netmap.HubAndSpokeNetmapFactory;
+import io.wgfabric.protocol.internal.relay.CheckEnvelope;
 import io.wgfabric.protocol.internal.relay.RelayFrame;
 import io.wgfabric.protocol.internal.relay.RelayKeepalive;
 import io.wgfabric.protocol.internal.relay.StunMessage;
@@ -53,8 +54,15 @@ public final class Relay implements AutoCloseable {
     /** How long a session outlives its last refresh. Allows for a late one. */
     private static final long SESSION_TIMEOUT_MILLIS = 3 * RelayKeepalive.MAX_SESSION_AGE_MILLIS;
 
+    /** How long a node has to respond to a check before its NAT mapping is in doubt. */
+    private static final long RESPONSE_MILLIS = 200;
+
+    /** The shortest time for which a NAT keeps a mapping. It also limits how often a node is asked to renew one. */
+    private static final long MIN_MAPPING_MILLIS = 5_000;
+
     private final Supplier<FabricStateView> state;
     private final Consumer<NodeId> onContact;
+    private final Consumer<NodeId> onSilence;
     private final RelayAuthenticator authenticator;
     private final FairShareLimiter limiter =
             new FairShareLimiter(() -> Math.max(rateMbps(), MIN_MBPS) * BYTES_PER_MEGABIT);
@@ -92,6 +100,11 @@ public final class Relay implements AutoCloseable {
 
         long refreshedMillis;
 
+        /** When the node last sent a datagram, and when a check last made the relay wait for one. */
+        long receivedMillis;
+
+        long awaitedMillis = Long.MIN_VALUE;
+
         // The node's status in the cluster state that was checked last.
         @Nullable Revision checked;
 
@@ -106,8 +119,18 @@ public final class Relay implements AutoCloseable {
         }
     }
 
-    /** @param onContact receives a node when another first sends to it after a change of the state; must not block */
-    public Relay(Supplier<FabricStateView> state, RelayKeyIssuer keys, Consumer<NodeId> onContact) {
+    /**
+     * The listeners must not block.
+     *
+     * @param onContact receives a node when another first sends to it after a change of the state
+     * @param onSilence receives a node that does not respond over UDP, and should be asked to register again
+     */
+    public Relay(
+            Supplier<FabricStateView> state,
+            RelayKeyIssuer keys,
+            Consumer<NodeId> onContact,
+            Consumer<NodeId> onSilence) {
+        this.onSilence = onSilence;
         this.onContact = onContact;
         this.state = state;
         authenticator = new RelayAuthenticator(keys);
@@ -178,6 +201,7 @@ public final class Relay implements AutoCloseable {
         }
         Session session = sessionsByAddress.get(sender);
         if (session != null) {
+            session.receivedMillis = UdpEventLoop.nowMillis();
             forward(session, datagram);
         }
     }
@@ -219,9 +243,12 @@ public final class Relay implements AutoCloseable {
             destination.wasContacted = true;
             onContact.accept(destination.node);
         }
-        int stunType = StunMessage.parse(RelayFrame.payload(frame))
+        int stunType = CheckEnvelope.unwrap(RelayFrame.payload(frame))
                 .map(StunMessage::type)
                 .orElse(NOT_STUN);
+        if (stunType == StunMessage.REQUEST && downlink instanceof RelayDownlink.Udp) {
+            expectResponse(destination);
+        }
         boolean isTraffic = stunType == NOT_STUN && source.bits != destination.bits;
         // A relay that is off still delivers the checks that open NATs. Without their responses, no node selects it.
         if ((isTraffic || stunType == StunMessage.SUCCESS) && rateMbps() == 0) {
@@ -235,6 +262,20 @@ public final class Relay implements AutoCloseable {
         }
         droppedPackets.increment();
         return false;
+    }
+
+    /** Some NATs forget a mapping between two keepalives. Only the node can restore it, and only TCP still reaches it. */
+    private void expectResponse(Session session) {
+        long now = UdpEventLoop.nowMillis();
+        if (now - Math.max(session.receivedMillis, session.awaitedMillis) > MIN_MAPPING_MILLIS) {
+            session.awaitedMillis = now;
+            loop.newTimer(() -> {
+                        if (session.receivedMillis < now) {
+                            onSilence.accept(session.node);
+                        }
+                    })
+                    .schedule(RESPONSE_MILLIS);
+        }
     }
 
     private int rateMbps() {
@@ -271,6 +312,7 @@ public final class Relay implements AutoCloseable {
     private Session refresh(NodeId node) {
         Session session = sessions.computeIfAbsent(RelayFrame.bits(node), bits -> new Session(node, firstRegistration));
         session.refreshedMillis = UdpEventLoop.nowMillis();
+        session.receivedMillis = session.refreshedMillis;
         return session;
     }
 

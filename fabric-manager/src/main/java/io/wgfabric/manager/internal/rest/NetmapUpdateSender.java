@@ -169,8 +169,16 @@ public final class NetmapUpdateSender implements AutoCloseable {
 
     /** Sends a probe instruction on the node's streams to this manager, if it has any. */
     void sendProbe(NodeId node, ProbeInstruction instruction) {
-        onPublisher(() ->
-                limiter.ownedBy(node.text()).forEach(stream -> stream.offer(encode(Map.of("probe", instruction)))));
+        sendEvent(node, Map.of("probe", instruction));
+    }
+
+    /** Asks a node to register with its relays again, if it has a stream to this manager. */
+    void requestRelayRefresh(NodeId node) {
+        sendEvent(node, Map.of("refreshRelays", true));
+    }
+
+    private void sendEvent(NodeId node, Map<String, Object> event) {
+        onPublisher(() -> limiter.ownedBy(node.text()).forEach(stream -> stream.offer(encode(event))));
     }
 
     /** Starts serving a stream, beginning with the current netmap. */

@@ -93,7 +93,11 @@ public final class RestService implements RequestHandler, AutoCloseable {
         auth = new AuthFilter(
                 context.fabric(), trust, context.rejections(), anonymousLimiter, sessions, oidc, context.clock());
         broadcaster = new NetmapUpdateSender(context, stallTimeout, maxStreams);
-        relay = new Relay(context.fabric()::view, context.relayKeys(), broadcaster::sendDeferred);
+        relay = new Relay(
+                context.fabric()::view,
+                context.relayKeys(),
+                broadcaster::sendDeferred,
+                broadcaster::requestRelayRefresh);
         metrics = new ManagerMetrics(context, broadcaster::size, relay);
         routes = new RestRouteTable(
                 context, auth, sessions, oidc, metrics, broadcaster, new RelayResource(relay, context.relayKeys()));

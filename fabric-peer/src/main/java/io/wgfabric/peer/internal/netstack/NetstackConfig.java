@@ -1,6 +1,7 @@
 package io.wgfabric.peer.internal.netstack;
 
 import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.protocol.internal.netmap.Netmap;
@@ -33,10 +34,11 @@ public record NetstackConfig(
             List.of(),
             new Access(List.of(), Map.of(), List.of(), List.of()));
 
-    public record Route(Prefix destination, int slot) {}
+    /** @param mtu 0 for that of the interfaces */
+    public record Route(Prefix destination, int slot, int mtu) {}
 
-    /** A WireGuard port, and the loopback port of the agent that shares it. */
-    public record SharedPort(int wireGuard, int agent) {}
+    /** A WireGuard port, the loopback port of the agent that shares it, and the senders whose packets all go to the agent. */
+    public record SharedPort(int wireGuard, int agent, List<Endpoint> diverted) {}
 
     /**
      * The connections to allow. All others are denied.

@@ -124,7 +124,9 @@ final class NetstackBackend implements WireGuardBackend {
             if (change instanceof WireGuardChange.LinkChange link) {
                 link.accept(new LinkChangeApplier());
             } else if (change instanceof WireGuardChange.PutRoute route) {
-                link(route).routes.put(route.destination(), new IpRoute(route.destination(), route.source()));
+                link(route)
+                        .routes
+                        .put(route.destination(), new IpRoute(route.destination(), route.source(), route.mtu()));
             } else if (change instanceof WireGuardChange.RemoveRoute route) {
                 link(route).routes.remove(route.destination());
             } else {
@@ -159,8 +161,8 @@ final class NetstackBackend implements WireGuardBackend {
 
     private void sendLinks() {
         List<NetstackConfig.Route> routes = new ArrayList<>();
-        links.forEach((slot, link) ->
-                link.routes.keySet().forEach(prefix -> routes.add(new NetstackConfig.Route(prefix, slot))));
+        links.forEach((slot, link) -> link.routes.forEach(
+                (prefix, route) -> routes.add(new NetstackConfig.Route(prefix, slot, route.mtu()))));
         // The longest prefix wins, and then the spare interface.
         routes.sort(Comparator.<NetstackConfig.Route>comparingInt(
                         route -> route.destination().length())

@@ -5,6 +5,7 @@ import io.wgfabric.agent.internal.firewall.DropStatistics;
 import io.wgfabric.agent.internal.firewall.PacketFilterStatus;
 import io.wgfabric.agent.internal.host.HostNetwork;
 import io.wgfabric.agent.internal.host.PortSharing;
+import io.wgfabric.agent.internal.host.SharedPorts;
 import io.wgfabric.agent.internal.paths.PingProber;
 import io.wgfabric.agent.internal.settings.HostSettingsStore;
 import io.wgfabric.agent.internal.wireguard.RouteConfig;
@@ -25,7 +26,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Applies the agent's host configuration to the userspace stack. It changes nothing on the real host. */
@@ -93,11 +93,11 @@ final class NetstackHost implements HostNetwork {
     }
 
     @Override
-    public String sharePorts(Map<Integer, Integer> ports) {
-        netstack.update(config -> config.withSharedPorts(new TreeMap<>(ports)
-                .entrySet().stream()
-                        .map(entry -> new NetstackConfig.SharedPort(entry.getKey(), entry.getValue()))
-                        .toList()));
+    public String sharePorts(SharedPorts ports) {
+        netstack.update(config -> config.withSharedPorts(ports.agentPorts().entrySet().stream()
+                .map(entry ->
+                        new NetstackConfig.SharedPort(entry.getKey(), entry.getValue(), List.copyOf(ports.diverted())))
+                .toList()));
         return "";
     }
 

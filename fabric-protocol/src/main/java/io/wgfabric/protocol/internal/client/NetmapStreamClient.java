@@ -63,6 +63,9 @@ public final class NetmapStreamClient implements AutoCloseable {
         /** Called when an operator wants this node to ping a peer. Must not block. */
         void onProbe(ProbeInstruction instruction);
 
+        /** Called when the manager's relay cannot reach this node over UDP. Must not block. */
+        void onRelayRefresh();
+
         /**
          * Called when a manager rejects this node. For example, the node may not be an active member.
          *
@@ -79,6 +82,7 @@ public final class NetmapStreamClient implements AutoCloseable {
             @Nullable String pending,
 
             @Nullable ProbeInstruction probe,
+            @Nullable Boolean refreshRelays,
             @Nullable String excluded,
             @Nullable Long epoch,
             @Nullable Long revision) {
@@ -237,6 +241,9 @@ public final class NetmapStreamClient implements AutoCloseable {
         }
         if (event.probe() != null) {
             listener.onProbe(event.probe());
+        }
+        if (event.refreshRelays() != null) {
+            listener.onRelayRefresh();
         }
         if (event.excluded() != null) {
             var unused =

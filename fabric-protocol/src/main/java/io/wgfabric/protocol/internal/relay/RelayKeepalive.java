@@ -2,7 +2,7 @@ package io.wgfabric.protocol.internal.relay;
 
 /** How often a node refreshes its relay sessions. NATs and the kernel dictate these values, so they are fixed. */
 public final class RelayKeepalive {
-    /** The interval between a node's packets to each relay. It is below the 30 s UDP timeout of the strictest NATs. */
+    /** The interval between a node's packets to each relay. It is below the 30 s UDP timeout of Linux and most NATs. */
     public static final long REFRESH_INTERVAL_MILLIS = 27_000;
 
     /**

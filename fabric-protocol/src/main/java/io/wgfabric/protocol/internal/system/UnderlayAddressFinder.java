@@ -109,7 +109,8 @@ public final class UnderlayAddressFinder {
         }
     }
 
-    private static Optional<Route> route(InetAddress destination, int port) {
+    /** Like {@link #route(String)}, but never blocks. */
+    public static Optional<Route> route(InetAddress destination, int port) {
         try (DatagramSocket socket = new DatagramSocket()) {
             socket.connect(new InetSocketAddress(destination, port));
             InetAddress source = socket.getLocalAddress();
@@ -142,12 +143,15 @@ public final class UnderlayAddressFinder {
         return hasPort ? hostAndPort.substring(0, colon) : hostAndPort;
     }
 
-    /** Returns the global addresses of all non-tunnel interfaces that are up. */
+    /** Returns the global addresses of the interfaces that are up, except tunnels and container networks. */
     private static List<Address> globalAddresses() {
         List<Address> addresses = new ArrayList<>();
         try {
             for (NetworkInterface link : Collections.list(NetworkInterface.getNetworkInterfaces())) {
-                if (!link.isUp() || link.isLoopback() || isTunnel(link)) {
+                if (!link.isUp()
+                        || link.isLoopback()
+                        || isTunnel(link)
+                        || InterfaceClassifier.isContainerNetwork(link.getName())) {
                     continue;
                 }
                 for (InetAddress address : Collections.list(link.getInetAddresses())) {

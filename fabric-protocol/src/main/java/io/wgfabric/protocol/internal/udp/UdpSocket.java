@@ -16,6 +16,7 @@ import io.netty.channel.socket.DatagramPacket;
 import io.netty.channel.socket.SocketProtocolFamily;
 import io.netty.channel.socket.nio.NioChannelOption;
 import io.netty.channel.socket.nio.NioDatagramChannel;
+import io.netty.channel.unix.IntegerUnixChannelOption;
 import io.netty.channel.unix.SegmentedDatagramPacket;
 import io.netty.channel.unix.UnixChannelOption;
 import io.wgfabric.api.net.Address;
@@ -54,6 +55,14 @@ public final class UdpSocket implements AutoCloseable {
 
     /** The number of reads after which the other sockets of the loop get their turn. */
     private static final int READS_PER_TURN = 64;
+
+    // The options that control fragmentation, and two of their values; see ip(7) and ipv6(7).
+    private static final ChannelOption<Integer> IP_MTU_DISCOVER =
+            new IntegerUnixChannelOption("IP_MTU_DISCOVER", 0, 10);
+    private static final ChannelOption<Integer> IPV6_MTU_DISCOVER =
+            new IntegerUnixChannelOption("IPV6_MTU_DISCOVER", 41, 23);
+    private static final int PMTUDISC_WANT = 1;
+    private static final int PMTUDISC_DO = 2;
 
     public interface Receiver {
         /** @param datagram valid only during the call */
@@ -199,6 +208,19 @@ public final class UdpSocket implements AutoCloseable {
         writeBatch();
         send(destination, datagram);
         writeBatch();
+    }
+
+    /**
+     * Like {@link #sendUnbatched}, but drops the datagram instead of fragmenting it (RFC 8899 section 3). Only the native
+     * transport can enforce that, and not through a forwarder.
+     */
+    public void sendUnfragmented(InetSocketAddress destination, ByteBuf datagram) {
+        var option = nextHop(destination).getAddress() instanceof Inet4Address ? IP_MTU_DISCOVER : IPV6_MTU_DISCOVER;
+        flush();
+        channel.config().setOption(option, PMTUDISC_DO);
+        send(destination, datagram);
+        flush();
+        channel.config().setOption(option, PMTUDISC_WANT);
     }
 
     /**

@@ -28,7 +28,7 @@ public final class MeshProber {
     /**
      * Waits until every node can ping every other node. Uses IPv4 and IPv6, and retries failed pings until the timeout.
      */
-    static MeshReachability await(List<NodeDriver> nodes, Duration timeout) {
+    public static MeshReachability await(List<NodeDriver> nodes, Duration timeout) {
         long start = System.nanoTime();
         Map<String, List<Address>> addresses = new LinkedHashMap<>();
         Await.poll(timeout, () -> {

@@ -3,6 +3,7 @@ package io.wgfabric.simulation.internal.cluster;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.simulation.TestClusterException;
 import io.wgfabric.simulation.internal.machine.Await;
+import io.wgfabric.simulation.internal.machine.JavaCommandLineBuilder;
 import io.wgfabric.simulation.internal.machine.LocalTestHost;
 import io.wgfabric.simulation.internal.netns.LinkFaultInjector;
 import io.wgfabric.simulation.internal.netns.NamespaceTestHost;

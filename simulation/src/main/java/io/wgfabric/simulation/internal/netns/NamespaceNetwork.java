@@ -11,6 +11,7 @@ import io.wgfabric.simulation.internal.machine.TestFileUtils;
 import io.wgfabric.simulation.internal.machine.TestNetwork;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -63,6 +64,7 @@ public final class NamespaceNetwork extends TestNetwork {
     private final Topology topology;
     private final NamespaceTestHost backbone;
     private final Map<NamespaceTestHost, RouterPort> ports = new HashMap<>();
+    private int wires;
 
     private NamespaceNetwork(Topology topology, Path logDirectory) {
         super(logDirectory);
@@ -192,10 +194,8 @@ public final class NamespaceNetwork extends TestNetwork {
         NamespaceTestHost host = new NamespaceTestHost(this, name, address);
         RouterPort port = new RouterPort(router, "v" + ports.size());
         ports.put(host, port);
-        // Run this outside the hosts, because their private /run hides the namespace names.
-        String script = "ip -n $0 link add $1 up type veth peer name eth0 netns $2";
-        ExternalCommandRunner.runChecked("sh", "-c", script, router.namespace(), port.name(), host.namespace());
-        host.sh("ip link set lo up; ip link set eth0 up");
+        addVeth(router, port.name(), host, "eth0");
+        host.sh("ip link set lo up");
         addAddress(host, address);
         return host;
     }
@@ -239,6 +239,61 @@ public final class NamespaceNetwork extends TestNetwork {
         RouterPort port = port(host);
         String script = "tc qdisc replace dev $1 root tbf rate $2mbit burst 64kb latency 100ms";
         port.router().sh(script, port.name(), megabitsPerSecond);
+    }
+
+    /** Puts a one-way delay on a host's uplink. Requires {@link Topology#ROUTED} and ethtool, and must precede any IPv6 address. */
+    public DelayLine addDelay(NamespaceTestHost host, Duration delay) {
+        RouterPort port = port(host);
+        NamespaceTestHost wire = newWire();
+        ExternalCommandRunner.runChecked(
+                "sh",
+                "-ec",
+                "ip -n $0 link set $1 netns $2; ip -n $2 link set $1 up",
+                port.router().namespace(),
+                port.name(),
+                wire.namespace());
+        disableOffload(host, "eth0");
+        attach(wire, "router", port.router(), port.name());
+        addRoutes(host, host.address());
+        DelayLine line = new DelayLine(wire, port.name(), "router").setDelay(delay, Duration.ZERO);
+        host.sh("ip neigh flush dev eth0");
+        var unused = host.awaitPing(Address.parse(gateway(port, true)));
+        return line;
+    }
+
+    /** Connects two hosts by a further link with a one-way delay. They get the first two addresses of the subnet. Requires ethtool. */
+    public DelayLine addLink(NamespaceTestHost first, NamespaceTestHost second, Prefix subnet, Duration delay) {
+        NamespaceTestHost wire = newWire();
+        attach(wire, "first", first, wire.name());
+        attach(wire, "second", second, wire.name());
+        DelayLine line = new DelayLine(wire, "first", "second").setDelay(delay, Duration.ZERO);
+        first.sh("ip addr add $1/$2 dev $3", subnet.at(1), subnet.length(), wire.name());
+        second.sh("ip addr add $1/$2 dev $3", subnet.at(2), subnet.length(), wire.name());
+        return line;
+    }
+
+    private synchronized NamespaceTestHost newWire() {
+        requireOpen();
+        return new NamespaceTestHost(this, "wire" + wires++, backbone.address());
+    }
+
+    private static void attach(
+            NamespaceTestHost wire, String wireInterface, NamespaceTestHost host, String hostInterface) {
+        addVeth(wire, wireInterface, host, hostInterface);
+        disableOffload(host, hostInterface);
+    }
+
+    /** A veth pair otherwise carries whole batches of packets, without checksums. */
+    private static void disableOffload(NamespaceTestHost host, String name) {
+        host.sh("ethtool -K $1 tx off tso off tx-udp-segmentation off", name);
+    }
+
+    /** Runs outside the hosts, because their private /run hides the namespace names. */
+    private static void addVeth(
+            NamespaceTestHost first, String firstName, NamespaceTestHost second, String secondName) {
+        String script = "ip -n $0 link add $1 up type veth peer name $3 netns $2; ip -n $2 link set $3 up";
+        ExternalCommandRunner.runChecked(
+                "sh", "-ec", script, first.namespace(), firstName, second.namespace(), secondName);
     }
 
     private synchronized RouterPort port(NamespaceTestHost host) {

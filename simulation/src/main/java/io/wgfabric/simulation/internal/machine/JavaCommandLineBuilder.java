@@ -1,11 +1,8 @@
-package io.wgfabric.simulation.internal.cluster;
+package io.wgfabric.simulation.internal.machine;
 
 import static io.wgfabric.simulation.internal.machine.ExternalCommandRunner.args;
 
 import io.wgfabric.simulation.TestClusterException;
-import io.wgfabric.simulation.internal.machine.Await;
-import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
-import io.wgfabric.simulation.internal.machine.TestFileUtils;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InputStream;

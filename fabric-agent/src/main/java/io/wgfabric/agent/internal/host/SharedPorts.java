@@ -1,0 +1,21 @@
+package io.wgfabric.agent.internal.host;
+
+import io.wgfabric.api.net.Endpoint;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * The datagrams at WireGuard's ports that the agent receives: connectivity checks, all that is not a WireGuard message,
+ * and everything from some remote endpoints.
+ *
+ * @param agentPorts maps each WireGuard port to the agent's
+ * @param diverted those remote endpoints
+ */
+public record SharedPorts(Map<Integer, Integer> agentPorts, Set<Endpoint> diverted) {
+    public SharedPorts {
+        agentPorts = Collections.unmodifiableMap(new TreeMap<>(agentPorts));
+        diverted = Set.copyOf(diverted);
+    }
+}

@@ -1,0 +1,209 @@
+package io.wgfabric.scale.nat;
+
+import static io.wgfabric.scale.support.WideAreaPair.DROP_WIREGUARD;
+import static io.wgfabric.scale.support.WideAreaPair.RETURN_DEADLINE;
+import static io.wgfabric.scale.support.WideAreaPair.UPLINK_DELAY;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.scale.support.NamespaceTestBase;
+import io.wgfabric.scale.support.WideAreaPair;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.Await;
+import io.wgfabric.simulation.internal.machine.ContinuousPing;
+import io.wgfabric.simulation.internal.netns.DelayLine;
+import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
+import io.wgfabric.simulation.internal.netns.NatRouter;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Tests the choice of paths on links with delay. The stage kernel-wan runs it on kernel WireGuard. */
+@Tag("wan")
+final class WideAreaPathTest extends NamespaceTestBase {
+    private static final Duration PING_INTERVAL = Duration.ofMillis(50);
+
+    private final NodeDriver nearManager = cluster.managers().get(0);
+    private final NamespaceTestHost hostA = addHost("a");
+    private final DelayLine uplink = network.addDelay(hostA, UPLINK_DELAY.multipliedBy(2));
+    private final NodeDriver a = cluster.addPeer(hostA);
+    private final NodeDriver b = addPeer("b");
+    private final WideAreaPair pair = new WideAreaPair(network, a, b);
+
+    WideAreaPathTest() {
+        super(2, "scenario", "result");
+        var unused = network.addDelay(cluster.managers().get(1).host(), Duration.ofMillis(70));
+    }
+
+    @AfterEach
+    void repairNetwork() {
+        network.backbone().nft("flush ruleset");
+        uplink.setMtu(DelayLine.FULL_MTU);
+    }
+
+    @Test
+    @Order(1)
+    void completesHandshakeThroughRelayIfFirewallDropsIt() {
+        network.backbone().nft(DROP_WIREGUARD.formatted("1-2"));
+        table.addRow("handshakes dropped: first reply", a.machine().awaitPing(b.v4()));
+    }
+
+    @Test
+    @Order(2)
+    void relaysWhileFirewallDropsWireGuard() {
+        try (ContinuousPing pings = startDirectPings()) {
+            network.backbone().nft(DROP_WIREGUARD.formatted("1-4"));
+            await("a relayed path", () -> a.activeConnections().containsValue("relayed"));
+            pings.awaitReplies(20);
+            checkLatency("failover when WireGuard is dropped", 3, pings.stop().longestOutage());
+        }
+        assertLossless(pings -> {
+            pings.awaitReplies(300);
+            repairNetwork();
+            Await.until("a direct path", RETURN_DEADLINE, () -> a.isDirect(b));
+        });
+    }
+
+    @Test
+    @Order(3)
+    void fitsPacketsToThePath() {
+        NamespaceTestHost server = network.addBehind(b.host(), "server", "10.50.0.2");
+        advertiseAndApprove(b, "10.50.0.0/24");
+        var unused = server.spawn(Map.of(), server.logFile(), List.of("iperf3", "-s"));
+        try (ContinuousPing pings = startDirectPings()) {
+            uplink.setMtu(1_400);
+            awaitMtu("direct path narrows to 1,400", 1_328);
+            pair.assertLargePacketsPass();
+            a.runChecked(
+                    "timeout",
+                    "30",
+                    "iperf3",
+                    "-R",
+                    "-n",
+                    "200K",
+                    "-c",
+                    server.address().toString());
+            pair.assertLargePacketsPass(a.v4(), server, server.address());
+
+            uplink.setMtu(1_280);
+            network.backbone().nft(BLOCK_DIRECT_PATHS);
+            awaitMtu("failover to a relayed path of 1,280", 1_200);
+            pair.assertLargePacketsPass();
+
+            repairNetwork();
+            await(
+                    "the full MTU",
+                    () -> a.run("ping", "-c1", "-W1", "-Mdo", "-s1392", b.v4().toString())
+                            .ok());
+            pings.awaitReplies(1);
+        }
+    }
+
+    private void awaitMtu(String scenario, int mtu) {
+        table.addRow(
+                scenario,
+                await(
+                        "an MTU of " + mtu,
+                        () -> a.host().sh("ip route get $1", b.v4()).contains("mtu " + mtu)
+                                && b.host().sh("ip route get $1", a.v4()).contains("mtu " + mtu)));
+    }
+
+    @Test
+    @Order(4)
+    void returnsToNearerRelayAfterItsRestart() {
+        network.backbone().nft(BLOCK_DIRECT_PATHS);
+        a.machine().awaitPing(b.v4());
+        nearManager.kill();
+        a.machine().awaitPing(b.v4());
+        assertFalse(answersWithin(300));
+        assertLossless(pings -> {
+            nearManager.restart();
+            table.addRow(
+                    "back on the nearer relay",
+                    Await.until("the nearer relay", RETURN_DEADLINE, () -> answersWithin(200)));
+        });
+    }
+
+    private boolean answersWithin(int millis) {
+        return a.run("fping", "-r0", "-t" + millis, b.v4().toString()).ok();
+    }
+
+    @Test
+    @Order(5)
+    void keepsTlsRelayWhileOtherNetworksComeAndGo() {
+        network.backbone()
+                .nft(
+                        "table inet lab-no-udp { chain c { type filter hook forward priority 0; ip saddr %s meta l4proto udp drop; }; }"
+                                .formatted(a.address()));
+        await("TLS relays", () -> a.reaches(b.v4()) && a.relayTransports().equals(Set.of("tls")));
+        assertLossless(pings -> {
+            for (String bridge : List.of("br-0123456789ab", "br-lan", "docker0")) {
+                a.host().sh("ip link add $1 up type bridge; ip addr add 172.18.0.1/16 dev $1", bridge);
+                pings.awaitReplies(40);
+                a.host().sh("ip link del $1", bridge);
+                pings.awaitReplies(40);
+            }
+        });
+    }
+
+    @Test
+    @Order(6)
+    void wakesNodeWhoseNatHasForgottenTheRelays() {
+        NamespaceTestHost router = addHost("router");
+        var unusedLine = network.addDelay(router, UPLINK_DELAY);
+        var unusedNat = NatRouter.enable(router, NatRouter.Mapping.INDEPENDENT, 51_820);
+        router.sh("cd /proc/sys/net/netfilter; echo 20 | tee nf_conntrack_udp_timeout nf_conntrack_udp_timeout_stream");
+        NodeDriver c = cluster.addPeer(network.addBehind(router, "c", "10.1.0.2"));
+        awaitNatDetected(c);
+        await(
+                "the mappings to expire",
+                () -> !router.sh("conntrack -L -p udp --dport 7443").contains("dport="));
+        Duration elapsed = b.machine().awaitPing(c.v4());
+        table.addRow("first reply after the NAT has timed out", elapsed);
+        assertTrue(elapsed.toSeconds() < 4, "the pair has waited for the next keepalive: " + elapsed);
+    }
+
+    @Test
+    @Order(7)
+    void returnsToLanButNotToSimilarPath() {
+        a.host()
+                .sh(
+                        "ip link add docker0 up type veth peer name guest; ip link set guest up; ip addr add 172.17.0.1/16 dev docker0");
+        try (ContinuousPing traffic = startDirectPings()) {
+            DelayLine lan = network.addLink(a.host(), b.host(), Prefix.parse("192.168.7.0/24"), Duration.ofMillis(1));
+            await("the pair to find its LAN", () -> !pair.usesUplinks());
+            assertFalse(
+                    cluster.restClient().get("/v1/nodes/a").toString().contains("172.17.0.1"),
+                    "container networks are no candidates");
+
+            lan.setMtu(0);
+            await("the pair to use its uplinks", () -> a.isDirect(b) && pair.usesUplinks());
+            traffic.awaitReplies(20);
+            lan.setDelay(Duration.ofMillis(36), Duration.ofMillis(16)).setMtu(DelayLine.FULL_MTU);
+            assertFalse(Await.poll(RETURN_DEADLINE, () -> !pair.usesUplinks()), "the pair has moved to a similar path");
+
+            lan.setDelay(Duration.ofMillis(1), Duration.ZERO);
+            assertLossless(pings -> table.addRow("back on the LAN", pair.restore(lan)));
+            assertFalse(Await.poll(Duration.ofSeconds(10), pair::usesUplinks), "the pair has roamed back");
+        }
+    }
+
+    private ContinuousPing startDirectPings() {
+        await("a direct path", () -> a.reaches(b.v4()) && a.isDirect(b) && b.isDirect(a));
+        return a.startPing(b.v4(), PING_INTERVAL);
+    }
+
+    private void assertLossless(Consumer<ContinuousPing> action) {
+        try (ContinuousPing pings = a.startPing(b.v4(), PING_INTERVAL)) {
+            assertEquals(0, pings.measureDuring(() -> action.accept(pings)).lost());
+        }
+    }
+}
