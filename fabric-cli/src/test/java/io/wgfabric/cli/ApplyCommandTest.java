@@ -157,6 +157,7 @@ class ApplyCommandTest extends ClusterTestBase {
                 state.dns());
         assertTrue(view.tokens().stream().allMatch(token -> token.revoked() != null || token.name() != null));
         assertEquals(Topology.HUB, state.meshSettings().topology());
+        assertEquals(1380, state.meshSettings().mtu());
     }
 
     @Test

@@ -49,7 +49,7 @@ final class AgentMetricsCollector {
     }
 
     NodeMetrics collect() throws IOException {
-        ReconcileStatus status = reporter.status();
+        ReconcileStatus status = reporter.statusAsOfNow();
         boolean quarantined = receiver.isQuarantined();
         ObservedWireGuardState actual = interfaces.get();
         return new NodeMetrics(

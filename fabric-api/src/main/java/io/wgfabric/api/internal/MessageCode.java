@@ -318,7 +318,7 @@ public enum MessageCode {
             "the mesh topology cannot isolate tenants; remove the 'tenant:' rules from the access policy first"),
     ROTATION_ON_DEMAND("on demand"),
     MESH_SETTINGS_CHANGED("the mesh settings have changed since you read them; check them and try again"),
-    MESH_SETTINGS_SET("topology %s, keys rotated %s, relay rate %s Mbit/s"),
+    MESH_SETTINGS_SET("topology %s, keys rotated %s, relay rate %s Mbit/s, MTU %s"),
     HUB_LACKS_ENDPOINT("node %s cannot be a hub because it advertises no endpoint"),
     HUB_LACKS_CONSENT(
             "node %s does not advertise itself as a hub; run 'fabric peer advertise-routes hub' on that node"),

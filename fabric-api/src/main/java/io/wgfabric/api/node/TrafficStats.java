@@ -15,6 +15,9 @@ public record TrafficStats(
         @Nullable Long oldestHandshakeSeconds,
         long receivedBytes,
         long sentBytes) {
+    /** The lifetime of a WireGuard session (REJECT_AFTER_TIME). */
+    private static final long SESSION_SECONDS = 180;
+
     public TrafficStats {
         if (isNegative(newestHandshakeSeconds)
                 || isNegative(oldestHandshakeSeconds)
@@ -23,6 +26,23 @@ public record TrafficStats(
             throw new IllegalArgumentException(
                     "invalid heartbeat: handshake ages and byte counters must not be negative");
         }
+    }
+
+    /**
+     * Returns these statistics as of a later time, assuming no further handshake. If only some sessions have expired by
+     * then, the greatest age is the session lifetime, which is an upper bound.
+     *
+     * @param seconds the time since the statistics were read; ignored unless positive
+     */
+    public TrafficStats after(long seconds) {
+        if (newestHandshakeSeconds == null || seconds <= 0) {
+            return this;
+        }
+        long newest = Math.min(newestHandshakeSeconds, Long.MAX_VALUE - seconds) + seconds;
+        Long oldest = oldestHandshakeSeconds == null || newest > SESSION_SECONDS
+                ? null
+                : Math.min(oldestHandshakeSeconds, SESSION_SECONDS - seconds) + seconds;
+        return new TrafficStats(newest, oldest, receivedBytes, sentBytes);
     }
 
     private static boolean isNegative(@Nullable Long value) {

@@ -217,7 +217,10 @@ final class ConfigChangePlan {
                             + (desired.rotateEvery() == null ? "on demand" : "every " + desired.rotateEvery())
                             + (Objects.equals(desired.relayRate(), live.mesh.relayRate())
                                     ? ""
-                                    : ", relay rate " + Objects.requireNonNullElse(desired.relayRate(), "default")),
+                                    : ", relay rate " + Objects.requireNonNullElse(desired.relayRate(), "default"))
+                            + (Objects.equals(desired.mtu(), live.mesh.mtu())
+                                    ? ""
+                                    : ", MTU " + Objects.toString(desired.mtu(), "default")),
                     api -> api.setMesh(desired.toRequest(), null));
         }
         if (!Objects.equals(desired.presharedKeys(), live.mesh.presharedKeys())) {

@@ -82,6 +82,7 @@ final class CurrentClusterConfig {
                 settings.topology(),
                 duration(settings.rotateEverySeconds()),
                 RelayRateFormat.format(settings.relayMbps()),
+                settings.mtu(),
                 settings.presharedKeys());
         dns = dnsConfig(client.getDns().value());
         client.listTokens().value().stream()

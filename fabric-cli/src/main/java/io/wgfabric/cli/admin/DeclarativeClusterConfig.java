@@ -83,15 +83,19 @@ public record DeclarativeClusterConfig(
      *
      * @param rotateEvery the key rotation interval, such as {@code 30d}; null for never
      * @param relayRate see {@link RelayRateFormat}; null for the default
+     * @param mtu the upper bound of the overlay MTU; null for the default
      */
     record MeshConfig(
             String topology,
             @Nullable String rotateEvery,
             @Nullable String relayRate,
+            @Nullable Integer mtu,
             @Nullable Boolean presharedKeys) {
         MeshConfig {
             Duration interval = rotateEvery == null ? null : TimeFormat.parseDuration(rotateEvery);
-            Integer mbps = new MeshSettings(Topology.parse(topology), interval, toMbps(relayRate)).relayMbps();
+            MeshSettings settings = new MeshSettings(Topology.parse(topology), interval, toMbps(relayRate), mtu);
+            Integer mbps = settings.relayMbps();
+            mtu = settings.mtu();
             rotateEvery = normalizeDuration(rotateEvery);
             relayRate = mbps == null ? null : RelayRateFormat.format(mbps);
             presharedKeys = falseToNull(presharedKeys);
@@ -102,7 +106,7 @@ public record DeclarativeClusterConfig(
         }
 
         ApiRequests.MeshSettingsRequest toRequest() {
-            return new ApiRequests.MeshSettingsRequest(topology, toSeconds(rotateEvery), toMbps(relayRate));
+            return new ApiRequests.MeshSettingsRequest(topology, toSeconds(rotateEvery), toMbps(relayRate), mtu);
         }
     }
 

@@ -23,7 +23,7 @@ import picocli.CommandLine.TypeConversionException;
 /** Implements {@code fabric mesh}, which manages cluster-wide mesh settings. */
 @Command(
         name = "mesh",
-        description = "Manage mesh settings: topology, automatic key rotation, relay rate and pre-shared keys.",
+        description = "Manage mesh settings: topology, automatic key rotation, relay rate, MTU and pre-shared keys.",
         footer = {"  fabric mesh show", "  fabric mesh set --rotate-every 30d"})
 @LazySubcommands({MeshSettingsCommand.ShowCommand.class, MeshSettingsCommand.SetCommand.class})
 public final class MeshSettingsCommand {
@@ -64,7 +64,7 @@ public final class MeshSettingsCommand {
 
     @Command(
             name = "show",
-            description = "Show the topology, hubs, key rotation interval, relay rate and pre-shared key setting.",
+            description = "Show the topology, hubs, key rotation interval, relay rate, MTU and pre-shared key setting.",
             footer = "  fabric mesh show -o json")
     static final class ShowCommand extends AbstractApiCommand {
         @Override
@@ -107,6 +107,13 @@ public final class MeshSettingsCommand {
         private @Nullable Integer relayMbps;
 
         @Option(
+                names = "--mtu",
+                paramLabel = "BYTES",
+                description = "Upper bound of the overlay MTU, from 1280 to 8920 (for jumbo frames)."
+                        + " Nodes use less on narrower paths. Initially 1420.")
+        private @Nullable Integer mtu;
+
+        @Option(
                 names = "--pre-shared-keys",
                 paramLabel = "on|off",
                 converter = ToggleConverter.class,
@@ -116,7 +123,8 @@ public final class MeshSettingsCommand {
         @Override
         protected void run() throws IOException {
             RestFabricClient api = client.api();
-            if (presharedKeys != null && (topology != null || rotateEvery != null || relayMbps != null)) {
+            if (presharedKeys != null
+                    && (topology != null || rotateEvery != null || relayMbps != null || mtu != null)) {
                 updateSettings(api);
             }
             printer.print(
@@ -134,7 +142,8 @@ public final class MeshSettingsCommand {
                     new ApiRequests.MeshSettingsRequest(
                             newTopology,
                             seconds > 0 ? seconds : null,
-                            Objects.requireNonNullElse(relayMbps, current.relayMbps())),
+                            Objects.requireNonNullElse(relayMbps, current.relayMbps()),
+                            Objects.requireNonNullElse(mtu, current.mtu())),
                     current.etag());
         }
     }
@@ -145,7 +154,8 @@ public final class MeshSettingsCommand {
         return "Topology      " + mesh.topology() + "\nHubs          " + TableCellFormatter.join(mesh.hubs())
                 + "\nKey rotation  "
                 + (seconds == null ? "on demand" : "every " + TimeFormat.formatDuration(Duration.ofSeconds(seconds)))
-                + "\nRelay rate    " + RelayRateFormat.format(mesh.relayMbps()) + "\nPSKs          "
+                + "\nRelay rate    " + RelayRateFormat.format(mesh.relayMbps()) + "\nMTU           " + mesh.mtu()
+                + "\nPSKs          "
                 + (mesh.presharedKeys() ? "on" : "off")
                 + (pendingNodes == 0 ? "" : ", " + pluralize(pendingNodes, "node") + " pending key rotation") + '\n';
     }

@@ -19,6 +19,7 @@ import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
 import io.wgfabric.manager.internal.server.ManagerApiClientFactory.ClientWithTrust;
 import io.wgfabric.manager.internal.storage.HostPort;
 import io.wgfabric.manager.internal.storage.ServerSettings;
+import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import io.wgfabric.protocol.internal.client.ProxySettings;
 import io.wgfabric.protocol.internal.crypto.CertificateRenewalPolicy;
@@ -37,6 +38,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -286,9 +288,14 @@ final class Doctor {
 
     private void checkManagers(LocalNodeInfo installation, ClientWithTrust connection, boolean isPrivileged)
             throws IOException {
-        List<ManagerReport> reports =
-                new ManagerStatusCollector(connection.client(), connection.trust(), clock).probeAll();
-        ProxySettings proxies = connection.client().proxies();
+        ControlPlaneClient client = connection.client();
+        ProxySettings proxies = client.proxies();
+        ManagerStatusCollector collector = new ManagerStatusCollector(client, connection.trust(), clock);
+        List<ManagerReport> reports = new ArrayList<>(collector.probeAll());
+        ServerSettings settings = installation.settings();
+        if (settings != null && retryAtLocalAddress(settings, collector, reports)) {
+            client = client.forManagers(settings.localAddress().toString());
+        }
         for (ManagerReport report : reports) {
             add(checkReachability(report, proxies));
             if (report.status() != null || report.clockOffset() != null) {
@@ -300,7 +307,7 @@ final class Doctor {
         findings.addAll(ManagerHealthChecks.checkVersions(reports));
         findings.addAll(ManagerHealthChecks.checkPolicy(reports));
         if (isPrivileged) {
-            findings.addAll(IdentityProviderCheck.run(connection.client(), reports));
+            findings.addAll(IdentityProviderCheck.run(client, reports));
         }
         LocalNodeStore node = installation.node();
         if (node == null) {
@@ -308,17 +315,41 @@ final class Doctor {
         }
         IdentityStore.Identity identity = node.identity();
         findings.addAll(
-                new MembershipChecks(node, RestFabricClient.using(connection.client()), installation.startCommand())
-                        .run(reports));
+                new MembershipChecks(node, RestFabricClient.using(client), installation.startCommand()).run(reports));
         if (identity.interfaceName() != null) {
             checkNeighborLimits(reports);
             checkPathMtus(identity.interfaceName(), reports, proxies);
         }
     }
 
+    /**
+     * Replaces the report on this host's manager if it responds only at its local address, as behind a port mapping
+     * without hairpinning (RFC 4787 section 6). Returns whether it did.
+     */
+    private boolean retryAtLocalAddress(
+            ServerSettings settings, ManagerStatusCollector collector, List<ManagerReport> reports) {
+        String advertised = settings.apiAddress().toString();
+        Predicate<ManagerReport> isSilent = report -> report.address().equals(advertised) && report.isUnreachable();
+        if (reports.stream().noneMatch(isSilent)) {
+            return false;
+        }
+        ManagerReport local = collector.probe(settings.localAddress().toString());
+        if (local.status() == null) {
+            return false;
+        }
+        reports.removeIf(isSilent.or(report -> report.name().equals(local.name())));
+        reports.add(local);
+        add(DiagnosticResult.warning(
+                "manager",
+                local.name() + " is running, but this host cannot reach its advertised address " + advertised,
+                "this is normal behind a port mapping without hairpin NAT; if 'fabric doctor' on another node"
+                        + " cannot reach it either, correct the mapping or --advertise"));
+        return true;
+    }
+
     private static DiagnosticResult checkReachability(ManagerReport report, ProxySettings proxies) {
         FabricClientException error = report.error();
-        if (error == null || !error.type().equals("unreachable")) {
+        if (error == null || !report.isUnreachable()) {
             return ManagerHealthChecks.checkReachability(report);
         }
         if (proxies.proxyFor(report.address()).isPresent()) {

@@ -1,5 +1,6 @@
 package io.wgfabric.cli.doctor;
 
+import io.wgfabric.api.common.NodeName;
 import io.wgfabric.cli.doctor.DiagnosticResult.Severity;
 import io.wgfabric.cli.output.AnsiColor;
 import io.wgfabric.cli.output.OutputPrinter;
@@ -100,6 +101,12 @@ public final class DoctorCommand implements Callable<Integer> {
         @Override
         public boolean policyAllowsPing(String from, String to) {
             return api.explainPolicy(from, to, "icmp").value().allowed();
+        }
+
+        @Override
+        public String relayAddress(NodeName manager) {
+            var services = api.getNode(manager.text()).value().services();
+            return services == null ? manager.text() : services.api();
         }
     }
 

@@ -27,17 +27,12 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Collects the facts about this host that the diagnostic checks need, without modifying anything. */
 final class HostFactsCollector {
     private static final Path PROC_STATUS = Path.of("/proc/self/status");
     private static final Path PROC_SYS = Path.of("/proc/sys");
-
-    /** Matches the MTU that ping prints when a packet is too large to send unfragmented. */
-    private static final Pattern MTU_PATTERN = Pattern.compile("mtu ?= ?([0-9]{2,5})");
 
     private static final int SMALL_PAYLOAD_BYTES = 56;
 
@@ -174,19 +169,14 @@ final class HostFactsCollector {
             return null;
         }
         if (hasReply(large)) {
-            return new MtuProbeResult(true, true, 0);
+            return new MtuProbeResult(true, true);
         }
         String small = ping(path.destination(), SMALL_PAYLOAD_BYTES);
-        return new MtuProbeResult(small != null && hasReply(small), false, parseReportedMtu(large));
+        return new MtuProbeResult(small != null && hasReply(small), false);
     }
 
     private static boolean hasReply(String output) {
         return output.contains("bytes from");
-    }
-
-    static int parseReportedMtu(String output) {
-        Matcher matcher = MTU_PATTERN.matcher(output);
-        return matcher.find() ? Integer.parseInt(matcher.group(1)) : 0;
     }
 
     private static @Nullable String ping(String destination, int bytes) {

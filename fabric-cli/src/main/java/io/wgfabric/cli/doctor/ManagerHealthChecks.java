@@ -61,6 +61,10 @@ final class ManagerHealthChecks {
             return status == null ? address : status.manager().name().text();
         }
 
+        boolean isUnreachable() {
+            return error != null && error.type().equals("unreachable");
+        }
+
         StateVersion stateVersion() {
             return status == null
                     ? new StateVersion(0, 0)

@@ -74,7 +74,7 @@ final class ManagerStatusCollector {
         return new ArrayList<>(futures.stream().map(CompletableFuture::join).toList());
     }
 
-    private ManagerReport probe(String manager) {
+    ManagerReport probe(String manager) {
         return fetchStatus(new ManagerReport(manager, clockProbe.offset(manager).orElse(null), null, null));
     }
 

@@ -4,6 +4,7 @@ import static io.wgfabric.cli.doctor.DiagnosticResult.failed;
 import static io.wgfabric.cli.doctor.DiagnosticResult.ok;
 import static io.wgfabric.cli.doctor.DiagnosticResult.warning;
 
+import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.manager.client.model.NodeInfo;
 import io.wgfabric.manager.client.model.PolicyExplanation;
@@ -13,15 +14,12 @@ import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /** Diagnoses connectivity between two nodes, from their status and a probe in each direction. */
 final class NodeConnectivityChecks {
-    /** The maximum lifetime of a WireGuard session (REJECT_AFTER_TIME). */
-    private static final long MAX_SESSION_SECONDS = 180;
 
     private NodeConnectivityChecks() {}
 
@@ -30,6 +28,9 @@ final class NodeConnectivityChecks {
         ProbeResponse probe(String from, String to);
 
         boolean policyAllowsPing(String from, String to);
+
+        /** Returns the {@code HOST:PORT} of a manager's relay. */
+        String relayAddress(NodeName manager);
     }
 
     /** One of the two nodes being diagnosed. {@code tunnels} lists the tunnels that the node reports. */
@@ -45,6 +46,10 @@ final class NodeConnectivityChecks {
         private boolean hasTunnel() {
             NodeInfo.HeartbeatInfo heartbeat = node.heartbeat();
             return heartbeat == null || !heartbeat.backend().equals(Heartbeat.NO_TUNNEL);
+        }
+
+        private boolean isBehindNat() {
+            return node.endpoints().reflexive() != null;
         }
 
         private boolean isOnline() {
@@ -110,14 +115,14 @@ final class NodeConnectivityChecks {
         ProbeResponse probe = prober.probe(from.name(), to.name());
         Boolean answered = probe.reachable();
         if (answered == null) {
-            return checkReportedPath(from, to);
+            return checkReportedPath(from, to, prober);
         }
         TunnelInfo pair = probe.tunnel();
-        TunnelInfo connected = pair == null || pair.path().equals("unreachable") ? null : pair;
+        TunnelInfo connected = pair == null || !isConnected(pair) ? null : pair;
         if (answered) {
             return connected == null
                     ? ok("tunnel", from.name() + " reaches " + to.name())
-                    : describePath(from, to, connected, "");
+                    : describePath(from, to, connected, "", prober);
         }
         if ((pair == null || connected != null) && !prober.policyAllowsPing(from.name(), to.name())) {
             return warning(
@@ -134,7 +139,7 @@ final class NodeConnectivityChecks {
     }
 
     /** Uses the last heartbeat of a node that ran no probe. */
-    private static DiagnosticResult checkReportedPath(DiagnosedNode from, DiagnosedNode to) {
+    private static DiagnosticResult checkReportedPath(DiagnosedNode from, DiagnosedNode to, Prober prober) {
         TunnelInfo pair = from.pairWith(to);
         if (pair == null) {
             return warning(
@@ -149,10 +154,14 @@ final class NodeConnectivityChecks {
                     from.name() + " has no tunnel to " + to.name() + " or to the hub " + pair.via(),
                     "allow " + from.describePort() + " and the hub's WireGuard port through firewalls");
         }
-        return isConnected(pair) ? describePath(from, to, pair, " (last report, not probed)") : unreachable(from, to);
+        return isConnected(pair)
+                ? describePath(from, to, pair, " (last report, not probed)", prober)
+                : unreachable(from, to);
     }
 
-    private static DiagnosticResult describePath(DiagnosedNode from, DiagnosedNode to, TunnelInfo pair, String suffix) {
+    private static DiagnosticResult describePath(
+            DiagnosedNode from, DiagnosedNode to, TunnelInfo pair, String note, Prober prober) {
+        String suffix = (pair.mtu() == null ? "" : " with MTU " + pair.mtu()) + note;
         String reaches = from.name() + " reaches " + to.name();
         if (pair.path().equals("direct")) {
             return ok("tunnel", reaches + " directly" + suffix);
@@ -166,7 +175,19 @@ final class NodeConnectivityChecks {
                 "tunnel",
                 reaches + " through the relay on " + pair.via() + " over " + transport.toUpperCase(Locale.ROOT)
                         + suffix,
-                "for a direct path, allow " + from.describePort() + " and " + to.describePort() + " through firewalls");
+                "for a direct path, " + directPathRemedy(from, to, pair, prober));
+    }
+
+    private static String directPathRemedy(DiagnosedNode from, DiagnosedNode to, TunnelInfo pair, Prober prober) {
+        NodeName relay = pair.via();
+        if (relay != null && "tls".equals(pair.transport())) {
+            // Without UDP to a relay, a node cannot learn its public endpoint.
+            return "allow UDP between " + from.name() + " and the manager at " + prober.relayAddress(relay) + "; "
+                    + NodeHealthChecks.FORWARD_UDP;
+        }
+        return from.isBehindNat() && to.isBehindNat()
+                ? "forward " + from.describePort() + " or " + to.describePort() + " through its NAT router and firewall"
+                : "allow " + from.describePort() + " and " + to.describePort() + " through firewalls";
     }
 
     /** A ping needs both directions, so its loss does not show which host drops packets. */
@@ -192,7 +213,6 @@ final class NodeConnectivityChecks {
     }
 
     private static boolean isConnected(TunnelInfo pair) {
-        return pair.via() != null
-                || Objects.requireNonNullElse(pair.handshakeSeconds(), Long.MAX_VALUE) <= MAX_SESSION_SECONDS;
+        return !pair.path().equals("unreachable");
     }
 }

@@ -36,6 +36,8 @@ final class NodeHealthChecks {
 
     static final int IPV6_OVERHEAD = 80;
 
+    static final String FORWARD_UDP = "a load balancer or port mapping must forward that port for UDP as well as TCP";
+
     private NodeHealthChecks() {}
 
     enum PortOwner {
@@ -58,10 +60,8 @@ final class NodeHealthChecks {
         }
     }
 
-    /**
-     * The result of pinging with small and large unfragmented packets. {@code reportedMtu} is 0 if none was reported.
-     */
-    record MtuProbeResult(boolean smallReplied, boolean largeReplied, int reportedMtu) {}
+    /** The result of pinging with small and large unfragmented packets. */
+    record MtuProbeResult(boolean smallReplied, boolean largeReplied) {}
 
     /**
      * Checks that the node's certificate is valid and not overdue for renewal.
@@ -222,21 +222,16 @@ final class NodeHealthChecks {
                 : ok("port", port + " is available");
     }
 
-    /** Checks that encapsulated WireGuard packets fit the MTU of the physical network path. */
+    /** Describes how WireGuard packets fit an underlay path. A narrow one is no fault, because the agent adapts. */
     static DiagnosticResult checkMtu(UnderlayPath path, @Nullable MtuProbeResult probe) {
         String name = path.interfaceName();
+        String adapts = "; the agent lowers the MTU for each peer that needs it";
         if (path.maxPacketSize() > path.linkMtu()) {
-            String message = "packets from WireGuard interface " + name + " (MTU " + path.mtu()
-                    + ") are too large for interface " + path.link() + " (MTU " + path.linkMtu() + ")";
-            return failed("mtu", message, "ip link set dev " + name + " mtu " + (path.linkMtu() - IPV6_OVERHEAD));
+            return ok("mtu", path.link() + " has MTU " + path.linkMtu() + adapts);
         }
         if (probe != null && probe.smallReplied() && !probe.largeReplied()) {
-            String remedy = probe.reportedMtu() > 0
-                    ? "ip link set dev " + path.link() + " mtu " + probe.reportedMtu() + ", then restart the node"
-                    : "lower the MTU of " + path.link() + ", then restart the node";
-            String message = "packets of " + path.maxPacketSize() + " bytes do not reach " + path.destination()
-                    + ", but smaller ones do";
-            return failed("mtu", message, remedy);
+            return ok(
+                    "mtu", "packets of " + path.maxPacketSize() + " bytes do not reach " + path.destination() + adapts);
         }
         String measured =
                 probe == null || !probe.smallReplied() ? "" : ", and full-size packets reach " + path.destination();
@@ -258,7 +253,8 @@ final class NodeHealthChecks {
         if (relays.isEmpty()) {
             return Optional.empty();
         }
-        String remedy = "allow UDP between this node's WireGuard port and the managers' API port (7443 by default)";
+        String remedy = "allow UDP between this node's WireGuard port and the managers' API port (7443 by default); "
+                + FORWARD_UDP;
         if (RelayStatus.allUnreachable(relays)) {
             return Optional.of(failed("relay", "no relay is reachable, so only direct paths work", remedy));
         }

@@ -144,4 +144,15 @@ class DoctorTest extends ClusterTestBase {
                 expected,
                 MembershipChecks.expectedToAnswer(status, api.listNodes().value()));
     }
+
+    @Test
+    void findsManagerThatCannotReachItsAdvertisedAddress() throws Exception {
+        cluster.init("m1");
+        Path settings = root.resolve("m1/settings.json");
+        Files.writeString(settings, Files.readString(settings).replaceFirst("(\"advertisedPort\" ?: ?)[0-9]+", "$1 1"));
+        List<DiagnosticResult> findings = diagnose("m1");
+        assertEquals(List.of(), failures(findings));
+        assertTrue(
+                findings.toString().contains("cannot reach its advertised address 127.0.0.1:1,"), findings.toString());
+    }
 }

@@ -28,7 +28,7 @@ class NodeConnectivityChecksTest {
 
     private static TunnelInfo pair(NodeId node, String path, @Nullable NodeName via, @Nullable Long handshakeSeconds) {
         return new TunnelInfo(
-                node, new NodeName("remote"), path, via, handshakeSeconds, path.equals("relayed") ? "tls" : null);
+                node, new NodeName("remote"), path, via, handshakeSeconds, path.equals("relayed") ? "tls" : null, null);
     }
 
     private static List<String> diagnose(
@@ -58,6 +58,11 @@ class NodeConnectivityChecksTest {
         public boolean policyAllowsPing(String from, String to) {
             return allowsPing;
         }
+
+        @Override
+        public String relayAddress(NodeName manager) {
+            return manager + ".example.com:443";
+        }
     }
 
     @ParameterizedTest
@@ -82,14 +87,14 @@ class NodeConnectivityChecksTest {
     @Test
     void usesLastReportsOfNodesThatCannotProbe() {
         NodeName hub = new NodeName("m1");
-        TunnelInfo blocked = new TunnelInfo(NodeId.of(3), hub, "unreachable", null, null, null);
+        TunnelInfo blocked = new TunnelInfo(NodeId.of(3), hub, "unreachable", null, null, null, null);
         assertEquals(
                 List.of(
                         "ok web reaches db directly (last report, not probed)",
                         "FAILED db has no tunnel to web or to the hub m1: allow 51820/udp on db and the hub's"
                                 + " WireGuard port through firewalls"),
                 diagnose(
-                                member("web", "online", pair(DB, "direct", null, 12L)),
+                                member("web", "online", pair(DB, "direct", null, 190L)),
                                 member("db", "online", pair(WEB, "hub", hub, null), blocked))
                         .subList(2, 4));
         assertEquals(
@@ -107,5 +112,15 @@ class NodeConnectivityChecksTest {
         List<RelayStatus> relays = List.of(new RelayStatus(WEB, first, null), new RelayStatus(DB, second, null));
         assertEquals(
                 expected, NodeHealthChecks.checkRelays(relays).orElseThrow().severity());
+    }
+
+    @Test
+    void showsReducedMtuAndTheRelayPortThatLacksUdp() {
+        var pair = new TunnelInfo(DB, new NodeName("db"), "relayed", new NodeName("m1"), null, "tls", 1320);
+        assertEquals(
+                "warn web reaches db through the relay on m1 over TLS with MTU 1320 (last report, not probed): for a"
+                        + " direct path, allow UDP between web and the manager at m1.example.com:443; "
+                        + NodeHealthChecks.FORWARD_UDP,
+                diagnose(member("web", "online", pair), member("db", "online")).get(2));
     }
 }

@@ -120,42 +120,17 @@ class NodeHealthChecksTest {
     }
 
     @Test
-    void failsIfMtuExceedsLinkMtu() {
+    void narrowLinkOrPathNeedsNoAction() {
+        String adapts = "; the agent lowers the MTU for each peer that needs it";
         assertEquals(
-                "packets from WireGuard interface wgf0 (MTU 1420) are too large for interface eth0 (MTU 1450):"
-                        + " ip link set dev wgf0 mtu 1370",
-                assertFailed(NodeHealthChecks.checkMtu(underlay(1420, 1450, false), null)));
-        assertSeverity(Severity.OK, NodeHealthChecks.checkMtu(underlay(1440, 1500, false), null));
-        assertSeverity(Severity.FAILED, NodeHealthChecks.checkMtu(underlay(1440, 1500, true), null));
-    }
-
-    @Test
-    void failsIfPathMtuIsTooSmall() {
-        UnderlayPath path = underlay(1420, 1500, false);
-
+                DiagnosticResult.ok("mtu", "eth0 has MTU 1280" + adapts),
+                NodeHealthChecks.checkMtu(underlay(1280, 1280, false), null));
         assertEquals(
-                "packets of 1480 bytes do not reach 192.0.2.1, but smaller ones"
-                        + " do: ip link set dev eth0 mtu 1400, then restart the node",
-                assertFailed(NodeHealthChecks.checkMtu(path, new MtuProbeResult(true, false, 1400))));
-        assertTrue(assertFailed(NodeHealthChecks.checkMtu(path, new MtuProbeResult(true, false, 0)))
-                .contains("lower the MTU of eth0"));
+                DiagnosticResult.ok("mtu", "packets of 1500 bytes do not reach 192.0.2.1" + adapts),
+                NodeHealthChecks.checkMtu(underlay(1420, 1500, true), new MtuProbeResult(true, false)));
         assertEquals(
-                Severity.OK,
-                NodeHealthChecks.checkMtu(path, new MtuProbeResult(false, false, 0))
-                        .severity(),
+                DiagnosticResult.ok("mtu", "wgf0 MTU 1420 fits eth0 MTU 1500"),
+                NodeHealthChecks.checkMtu(underlay(1420, 1500, false), new MtuProbeResult(false, false)),
                 "the probe is inconclusive if the host ignores all pings");
-        assertSeverity(Severity.OK, NodeHealthChecks.checkMtu(path, new MtuProbeResult(true, true, 0)));
-    }
-
-    @Test
-    void parsesMtuFromPingOutput() {
-        assertEquals(
-                1400,
-                HostFactsCollector.parseReportedMtu("From 10.0.0.1 icmp_seq=1 Frag needed and DF set (mtu = 1400)\n"));
-        assertEquals(1320, HostFactsCollector.parseReportedMtu("ping: local error: message too long, mtu=1320\n"));
-        assertEquals(1280, HostFactsCollector.parseReportedMtu("From fd00::1 icmp_seq=1 Packet too big: mtu=1280\n"));
-        assertEquals(
-                0,
-                HostFactsCollector.parseReportedMtu("1 packets transmitted, 0 received, 100% packet loss, time 0ms\n"));
     }
 }

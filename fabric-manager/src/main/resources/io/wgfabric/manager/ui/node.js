@@ -53,11 +53,11 @@ const keys = (node) => properties("Keys", [
 ]);
 
 function peerTable(pairs) {
-  return table(`${count(pairs.length, "peer")} reported by this node. Idle peers are not listed.`, ["Peer", "Path", "Last handshake"],
-    pairs.sort(byName).map(({ node, name, path, via, transport, handshakeSeconds }) => {
+  return table(`${count(pairs.length, "peer")} reported by this node. Idle peers are not listed.`, ["Peer", "Path", "Last handshake", "MTU"],
+    pairs.sort(byName).map(({ node, name, path, via, transport, handshakeSeconds, mtu }) => {
       const pair = { state: path, via: [via ?? "a removed node"], transport: transport?.toUpperCase() };
       return [nodeLink(name, node), el("span", { class: `status ${pairClass(pair)}` }, pathLabel(pair, String)),
-        sortBy(handshakeSeconds, handshakeSeconds === undefined ? "–" : `${formatAge(handshakeSeconds)} ago`)];
+        sortBy(handshakeSeconds, handshakeSeconds === undefined ? "–" : `${formatAge(handshakeSeconds)} ago`), sortBy(mtu, String(mtu ?? "–"))];
     }), "No active peers. Tunnels connect on demand.", { maxRows: MAX_PEER_ROWS });
 }
 

@@ -13,9 +13,9 @@ export const isHubOrManager = (node) => node.hub || node.role === "mgmt";
 const hasTunnel = (policy, a, b) =>
   isActive(a) && isActive(b) && (policy.topology === "mesh" || isHubOrManager(a) || isHubOrManager(b));
 
-/** Parses "NODE SECONDS", "NODE udp RELAY", "NODE tls RELAY", "NODE via HUB" or "NODE -". */
+/** Parses "NODE SECONDS", "NODE udp RELAY", "NODE tls RELAY", "NODE via HUB" or "NODE -". Skips NAME=VALUE fields. */
 export function parseReport(text) {
-  const [peerId, value, via] = text.split(" ");
+  const [peerId, value, via] = text.split(" ").filter((field) => !field.includes("="));
   if (via !== undefined) {
     return [peerId, value === "via" ? { path: "hub", via } : { path: "relayed", via, transport: value }];
   }

@@ -16,11 +16,12 @@ async function editMeshSettings(context) {
     field("Topology", select("topology", [["mesh", "Full mesh"], ["hub", "Hub and spoke"]], mesh.topology)),
     field("Key rotation interval in days (default: never)", input("days", { type: "number", min: "0", step: "any", value: days })),
     field("Relay rate in Mbit/s (0: off)", input("relay", { type: "number", min: "0", required: true, value: String(mesh.relayMbps) })),
+    field("Maximum MTU in bytes", input("mtu", { type: "number", min: "1280", max: "8920", required: true, value: String(mesh.mtu) })),
     checkbox("preshared", "Pre-shared keys", mesh.presharedKeys)]);
   if (values) {
     await runAction(async () => {
       const rotateEverySeconds = Math.round(values.days * DAY_SECONDS) || undefined;
-      await mutate("PUT", "/v1/mesh", { topology: values.topology, rotateEverySeconds, relayMbps: Number(values.relay) }, mesh.etag);
+      await mutate("PUT", "/v1/mesh", { topology: values.topology, rotateEverySeconds, relayMbps: Number(values.relay), mtu: Number(values.mtu) }, mesh.etag);
       if ((values.preshared === "on") !== mesh.presharedKeys) {
         await mutate("PUT", "/v1/mesh/preshared-keys", { enabled: !mesh.presharedKeys });
       }
@@ -45,6 +46,7 @@ export function mount(container, context) {
           ["Topology", mesh.topology],
           ["Key rotation", mesh.rotateEverySeconds ? `every ${formatAge(mesh.rotateEverySeconds)}` : "manual"],
           ["Relay rate", mesh.relayMbps ? `${mesh.relayMbps} Mbit/s` : "off"],
+          ["Maximum MTU", String(mesh.mtu)],
           ["Pre-shared keys", mesh.presharedKeys ? "on" : "off"],
         ]),
         properties("This manager", [

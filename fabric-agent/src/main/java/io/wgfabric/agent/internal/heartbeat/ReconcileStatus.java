@@ -1,10 +1,14 @@
 package io.wgfabric.agent.internal.heartbeat;
 
 import io.wgfabric.agent.internal.metrics.PeerStats;
+import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
 import io.wgfabric.agent.internal.wireguard.ReconcilePlan;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.internal.net.TunnelStatus;
+import io.wgfabric.api.node.TrafficStats;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 
@@ -40,6 +44,32 @@ public record ReconcileStatus(
     /** Returns the new status after a reconcile pass that kept the tunnels down. */
     public static ReconcileStatus withoutTunnels(StateVersion version, Instant time) {
         return new ReconcileStatus(version, version, List.of(), PeerStats.NONE, time);
+    }
+
+    /** Returns this status with the handshake ages as of a later time. An idle node rarely reads its interfaces. */
+    ReconcileStatus asOf(Instant now) {
+        TrafficStats observed = stats.traffic();
+        long seconds = Duration.between(observedAt, now).toSeconds();
+        if (observed == null || seconds <= 0) {
+            return this;
+        }
+        TrafficStats traffic = observed.after(seconds);
+        PeerStats aged = new PeerStats(
+                traffic.oldestHandshakeSeconds() == null ? 0 : stats.livePeers(),
+                traffic,
+                stats.reports().stream().map(report -> addAge(report, seconds)).toList(),
+                stats.idlePeers());
+        return new ReconcileStatus(applied, converged, pendingHandshakes, aged, observedAt.plusSeconds(seconds));
+    }
+
+    /** A tunnel that is still direct has renewed its session in time. A greater age would mark it as unreachable. */
+    private static TunnelStatus addAge(TunnelStatus report, long seconds) {
+        Long age = report.handshakeSeconds();
+        long limit = ObservedPeerState.SESSION_LIFETIME.toSeconds();
+        return age == null
+                ? report
+                : TunnelStatus.direct(report.peer(), Math.min(age + seconds, limit))
+                        .withMtu(report.mtu());
     }
 
     public boolean hasSameProgress(ReconcileStatus previous) {

@@ -182,6 +182,11 @@ public final class StatusReporter {
         return status;
     }
 
+    /** Like {@link #status}, but the handshake ages include the time since the interfaces were read. */
+    public ReconcileStatus statusAsOfNow() {
+        return status.asOf(clock.instant());
+    }
+
     /**
      * Returns the time of the last contact with a manager. Heartbeats and the watch stream both count. Null before the
      * first contact.
@@ -393,7 +398,7 @@ public final class StatusReporter {
     }
 
     private Heartbeat buildHeartbeat() {
-        ReconcileStatus current = status;
+        ReconcileStatus current = statusAsOfNow();
         return buildHeartbeat(
                 current, current.stats().traffic(), sampler.next(current.stats().reports()));
     }

@@ -50,6 +50,8 @@ public final class PeerStatusSampler {
     }
 
     private static TunnelStatus withoutAge(TunnelStatus report) {
-        return report.handshakeSeconds() == null ? report : TunnelStatus.direct(report.peer(), 0L);
+        return report.handshakeSeconds() == null
+                ? report
+                : TunnelStatus.direct(report.peer(), 0L).withMtu(report.mtu());
     }
 }

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PeerStatusSamplerTest {
     private static List<TunnelStatus> reports(int count) {
         return LongStream.range(0, count)
-                .mapToObj(bits -> TunnelStatus.direct(NodeId.of(bits), 1L))
+                .mapToObj(bits -> TunnelStatus.direct(NodeId.of(bits), 1L).withMtu(bits % 2 == 0 ? 0 : 1320))
                 .toList();
     }
 
@@ -33,6 +33,7 @@ class PeerStatusSamplerTest {
         assertEquals(reports(1), sampler.next(reports(1)));
 
         assertTrue(sampler.hasReported(List.of(TunnelStatus.direct(NodeId.of(0), 99L))));
+        assertFalse(sampler.hasReported(List.of(reports(1).get(0).withMtu(1320))));
         assertFalse(sampler.hasReported(List.of(TunnelStatus.unreachable(NodeId.of(0)))));
         assertFalse(sampler.hasReported(List.of()));
     }

@@ -6,20 +6,32 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cluster-wide settings for topology, automatic key rotation and relays.
+ * The cluster-wide settings for topology, automatic key rotation, relays and the MTU.
  *
  * @param rotateEvery the key age at which a node's keys are rotated automatically, from
  *     {@link ClusterLimits#MIN_KEY_ROTATION_INTERVAL} to {@link ClusterLimits#MAX_KEY_ROTATION_INTERVAL}; null to
  *     disable automatic rotation
  * @param relayMbps the megabits per second that each relay forwards, up to {@value #MAX_RELAY_MBPS}; 0 to forward no
  *     traffic, and null for {@value #DEFAULT_RELAY_MBPS}
+ * @param mtu the upper bound of the overlay MTU, from {@value #MIN_MTU} to {@value #MAX_MTU} bytes; null for
+ *     {@value #DEFAULT_MTU}
  */
 public record MeshSettings(
         Topology topology,
         @Nullable Duration rotateEvery,
-        @Nullable Integer relayMbps) {
+        @Nullable Integer relayMbps,
+        @Nullable Integer mtu) {
     public static final int DEFAULT_RELAY_MBPS = 1_000;
     public static final int MAX_RELAY_MBPS = 100_000;
+
+    /** The default MTU, as in wg-quick. It is Ethernet's 1,500 bytes minus the IPv6 and WireGuard overhead. */
+    public static final int DEFAULT_MTU = 1420;
+
+    /** The lowest MTU at which an interface can carry IPv6 (RFC 8200 section 5). */
+    public static final int MIN_MTU = 1280;
+
+    /** The MTU that fills a 9,000-byte jumbo frame. */
+    public static final int MAX_MTU = 8920;
 
     /** The default settings: a full mesh without automatic key rotation. */
     public static final MeshSettings DEFAULT = new MeshSettings(Topology.MESH, null);
@@ -30,6 +42,10 @@ public record MeshSettings(
             throw new IllegalArgumentException("relay rate must be between 0 and " + MAX_RELAY_MBPS + " Mbit/s");
         }
         relayMbps = Objects.equals(relayMbps, DEFAULT_RELAY_MBPS) ? null : relayMbps;
+        if (mtu != null && (mtu < MIN_MTU || mtu > MAX_MTU)) {
+            throw new IllegalArgumentException("MTU must be between " + MIN_MTU + " and " + MAX_MTU + " bytes");
+        }
+        mtu = Objects.equals(mtu, DEFAULT_MTU) ? null : mtu;
         if (rotateEvery != null
                 && (rotateEvery.compareTo(ClusterLimits.MIN_KEY_ROTATION_INTERVAL) < 0
                         || rotateEvery.compareTo(ClusterLimits.MAX_KEY_ROTATION_INTERVAL) > 0)) {
@@ -39,16 +55,20 @@ public record MeshSettings(
         }
     }
 
-    /** Creates settings with the default relay rate. */
+    /** Creates settings with the default relay rate and MTU. */
     public MeshSettings(Topology topology, @Nullable Duration rotateEvery) {
-        this(topology, rotateEvery, null);
+        this(topology, rotateEvery, null, null);
     }
 
     public MeshSettings withTopology(Topology changed) {
-        return new MeshSettings(changed, rotateEvery, relayMbps);
+        return new MeshSettings(changed, rotateEvery, relayMbps, mtu);
     }
 
     public int relayMbpsOrDefault() {
         return Objects.requireNonNullElse(relayMbps, DEFAULT_RELAY_MBPS);
+    }
+
+    public int mtuOrDefault() {
+        return Objects.requireNonNullElse(mtu, DEFAULT_MTU);
     }
 }

@@ -16,6 +16,8 @@ class TunnelStatusTest {
             strings = {
                 "n-0000000000002 0",
                 "n-0000000000002 179",
+                "n-0000000000002 179 mtu=1320",
+                "n-0000000000002 udp n-0000000000003 mtu=1210",
                 "n-0000000000002 1000000000",
                 "n-0000000000002 -",
                 "n-0000000000002 udp n-0000000000003",
@@ -35,6 +37,8 @@ class TunnelStatusTest {
                 "n-0000000000002  1",
                 "n-0000000000002 -1",
                 "n-0000000000002 01",
+                "n-0000000000002 1 mtu=",
+                "n-0000000000002 1 mtu=4294968576",
                 "n-0000000000002 1000000001",
                 "n-0000000000002 99999999999999999999",
                 "n-0000000000002 \u0661",
@@ -51,7 +55,7 @@ class TunnelStatusTest {
 
     @Test
     void handshakeAgeIsCappedAndOnlyForDirectPaths() {
-        assertThrows(IllegalArgumentException.class, () -> new TunnelStatus(TWO, 1L, NodeId.of(3), null));
+        assertThrows(IllegalArgumentException.class, () -> new TunnelStatus(TWO, 1L, NodeId.of(3), null, 0));
         assertEquals(1_000_000_000L, TunnelStatus.direct(TWO, Long.MAX_VALUE).handshakeSeconds());
     }
 }

@@ -3,6 +3,7 @@ package io.wgfabric.core.internal.presence;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.node.TrafficStats;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.core.internal.presence.PresenceGossip.HeartbeatEntry;
 import io.wgfabric.core.internal.presence.PresenceGossip.TunnelReportEntry;
@@ -49,6 +50,7 @@ public final class NodePresenceTracker {
     /**
      * The latest heartbeat from a node. Its times are on this manager's clock.
      *
+     * @param at the last sign of life, to which the handshake ages in the heartbeat are relative
      * @param since the start of the current run of heartbeats without an offline gap
      * @param receivedBy the Raft member ID of the manager that received it; null for this manager
      * @param remoteAddress the source address seen by that manager; null for a manager's own heartbeat
@@ -71,6 +73,20 @@ public final class NodePresenceTracker {
             return contiguous && earlier.since.isBefore(later.since)
                     ? new LastHeartbeat(later.at, earlier.since, later.receivedBy, later.remoteAddress, later.heartbeat)
                     : later;
+        }
+
+        /** Returns the heartbeat with its handshake ages as of a later time. An idle node rarely sends a new one. */
+        public Heartbeat heartbeatAsOf(Instant time) {
+            TrafficStats reported = heartbeat.traffic();
+            if (reported == null) {
+                return heartbeat;
+            }
+            // Truncating the times rather than their difference keeps rounding errors from adding up.
+            TrafficStats traffic = reported.after(time.getEpochSecond() - at.getEpochSecond());
+            return heartbeat.toBuilder()
+                    .traffic(traffic)
+                    .peers(traffic.oldestHandshakeSeconds() == null ? 0 : heartbeat.peers())
+                    .build();
         }
     }
 
@@ -153,7 +169,7 @@ public final class NodePresenceTracker {
         LastHeartbeat renewed = heartbeats.computeIfPresent(
                 node,
                 (id, last) -> LastHeartbeat.merged(
-                        last, new LastHeartbeat(at, at, null, last.remoteAddress(), last.heartbeat()), timing));
+                        last, new LastHeartbeat(at, at, null, last.remoteAddress(), last.heartbeatAsOf(at)), timing));
         if (renewed != null) {
             pendingGossip.put(node, renewed);
         }

@@ -17,10 +17,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Stores the latest reported status of every node's tunnels. Each heartbeat updates only some of them. The size is
- * quadratic in the node count, so nodes are mapped to indexes and each pair takes 16 bytes. Thread-safe.
+ * quadratic in the node count, so nodes are mapped to indexes and each pair takes 18 bytes. Thread-safe.
  */
 final class TunnelStatusTable {
-    /** The most nodes whose tunnel reports are stored, which limits the table to 36 MB. */
+    /** The most nodes whose tunnel reports are stored, which limits the table to 41 MB. */
     static final int MAX_NODES = 1_500;
 
     /** The grace period for an overdue tunnel status report, in seconds. The old status is then discarded. */
@@ -36,6 +36,7 @@ final class TunnelStatusTable {
         private int[] reportedAt = {};
         private int[] handshake = {};
         private int[] via = {};
+        private short[] mtu = {};
         private TunnelStatus.@Nullable Transport[] transport = {};
         private int lastReportAt = NONE;
 
@@ -46,6 +47,7 @@ final class TunnelStatusTable {
                 reportedAt = Arrays.copyOf(reportedAt, size);
                 handshake = Arrays.copyOf(handshake, size);
                 via = Arrays.copyOf(via, size);
+                mtu = Arrays.copyOf(mtu, size);
                 transport = Arrays.copyOf(transport, size);
                 Arrays.fill(reportedAt, oldSize, size, NONE);
             }
@@ -107,6 +109,7 @@ final class TunnelStatusTable {
                 row.handshake[other] =
                         ageSeconds == null || ageSeconds > SESSION_SECONDS ? NONE : (int) (now - ageSeconds);
                 row.via[other] = relay;
+                row.mtu[other] = (short) report.mtu();
                 row.transport[other] = report.transport();
             }
         }
@@ -161,8 +164,8 @@ final class TunnelStatusTable {
             Long ageSeconds = row.handshake[other] == NONE ? null : Math.max(0, now - row.handshake[other]);
             reports.add(
                     via != null
-                            ? new TunnelStatus(peer, null, via, row.transport[other])
-                            : TunnelStatus.direct(peer, ageSeconds));
+                            ? new TunnelStatus(peer, null, via, row.transport[other], row.mtu[other])
+                            : TunnelStatus.direct(peer, ageSeconds).withMtu(row.mtu[other]));
         }
         reports.sort(Comparator.comparing(TunnelStatus::peer));
         return reports;

@@ -29,7 +29,8 @@ public final class EntityTags {
     }
 
     public static String of(MeshSettings settings) {
-        return digest(settings.topology().text() + " " + settings.rotateEvery() + " " + settings.relayMbps());
+        return digest(settings.topology().text() + " " + settings.rotateEvery() + " " + settings.relayMbps() + " "
+                + settings.mtu());
     }
 
     /** Covers only the tags and approved routes, so that the node's own updates do not conflict with an operator's. */

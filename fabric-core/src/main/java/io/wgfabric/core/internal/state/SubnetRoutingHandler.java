@@ -50,7 +50,8 @@ final class SubnetRoutingHandler {
                 MessageCode.MESH_SETTINGS_SET,
                 command.settings().topology().text(),
                 schedule,
-                command.settings().relayMbpsOrDefault());
+                command.settings().relayMbpsOrDefault(),
+                command.settings().mtuOrDefault());
     }
 
     static CommandHandlerResult setHub(StateTransaction tx, SetHub command) {

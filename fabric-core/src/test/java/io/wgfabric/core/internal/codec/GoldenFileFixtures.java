@@ -243,7 +243,7 @@ public final class GoldenFileFixtures {
         commands.put("approve-node-1", new Command.ApproveNode(NODE));
         commands.put(
                 "set-mesh-settings-1",
-                new Command.SetMeshSettings(new MeshSettings(Topology.HUB, Duration.ofDays(30), 50), "0123abcd"));
+                new Command.SetMeshSettings(new MeshSettings(Topology.HUB, Duration.ofDays(30), 50, 1380), "0123abcd"));
         commands.put("set-mesh-settings-1-nulls", new Command.SetMeshSettings(MeshSettings.DEFAULT));
         commands.put("set-preshared-keys-1", new InternalCommand.SetPresharedKeys(2, 1, bytes(61, 0x6c)));
         commands.put("set-preshared-keys-1-nulls", new InternalCommand.SetPresharedKeys(2, 0, null));

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.node.TrafficStats;
 import io.wgfabric.core.internal.presence.NodePresenceTracker.Status;
 import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
@@ -286,5 +287,26 @@ class NodePresenceTrackerTest {
         assertEquals(NodePresenceTracker.Status.ONLINE, presence.status(router));
         now = now.plusMillis(1);
         assertEquals(NodePresenceTracker.Status.OFFLINE, presence.status(router));
+    }
+
+    @Test
+    void handshakeAgesAdvanceWithoutHeartbeats() {
+        presence.recordHeartbeat(
+                NODE,
+                heartbeat(1).toBuilder()
+                        .traffic(new TrafficStats(47L, 60L, 1, 2))
+                        .build());
+        for (int i = 0; i < 10; i++) {
+            now = now.plusMillis(9_500);
+            presence.confirmAlive(NODE, Duration.ZERO);
+        }
+        NodePresenceTracker other = new NodePresenceTracker(clock, Timing.DEFAULT);
+        presence.gossip(ReplicatedLogStub.create(datagram -> other.onGossip("m1", datagram)));
+        var last = other.last(NODE).orElseThrow();
+        assertEquals(new TrafficStats(142L, 155L, 1, 2), last.heartbeatAsOf(now).traffic());
+        assertEquals(3, last.heartbeatAsOf(now).peers());
+        Heartbeat expired = last.heartbeatAsOf(now.plusSeconds(330));
+        assertEquals(new TrafficStats(472L, null, 1, 2), expired.traffic());
+        assertEquals(0, expired.peers());
     }
 }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.ClusterId;
@@ -229,5 +230,15 @@ class HubAndSpokeNetmapTest {
         var keys = KeyPairs.generateEd25519();
         return new NetmapSigner(
                 keys.getPrivate(), ca.issueNetmapSigner(cluster, 1, keys.getPublic(), Instant.EPOCH), ca.certificate());
+    }
+
+    @Test
+    void mtuSettingReachesHubsAndSpokes() {
+        assertEquals(1420, netmapFor(2).netmap().mtu());
+        machine.commit(new Command.SetMeshSettings(new MeshSettings(Topology.HUB, null, null, 8920)));
+        assertEquals(8920, netmapFor(1).netmap().mtu());
+        assertEquals(8920, netmapFor(2).netmap().mtu());
+        assertThrows(IllegalArgumentException.class, () -> new MeshSettings(Topology.HUB, null, null, 8921));
+        assertThrows(IllegalArgumentException.class, () -> new MeshSettings(Topology.HUB, null, null, 1279));
     }
 }

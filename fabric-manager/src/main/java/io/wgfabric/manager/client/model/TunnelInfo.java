@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param via the relay or hub; absent for other paths
  * @param handshakeSeconds the age of the latest handshake; absent unless the path is direct
  * @param transport the protocol between the reporting node and the relay; absent unless relayed
+ * @param mtu the overlay MTU discovered for the path, in bytes; absent unless it is lower than that of the interface
  */
 public record TunnelInfo(
         NodeId node,
@@ -23,4 +24,5 @@ public record TunnelInfo(
         @TextOf(TunnelPath.class) String path,
         @Nullable NodeName via,
         @Nullable Long handshakeSeconds,
-        @Nullable @TextOf(TunnelStatus.Transport.class) String transport) {}
+        @Nullable @TextOf(TunnelStatus.Transport.class) String transport,
+        @Nullable Integer mtu) {}

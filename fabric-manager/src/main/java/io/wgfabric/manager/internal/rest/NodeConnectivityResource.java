@@ -121,6 +121,7 @@ final class NodeConnectivityResource {
                 report.path().text(),
                 via == null ? null : view.node(via).map(Node::name).orElse(null),
                 report.handshakeSeconds(),
-                transport == null ? null : transport.text());
+                transport == null ? null : transport.text(),
+                report.mtu() == 0 ? null : report.mtu());
     }
 }

@@ -38,7 +38,8 @@ final class NodeInfoMapper {
                 node,
                 describeStatus(node, context, last),
                 last.map(beat -> beat.at().truncatedTo(ChronoUnit.MILLIS)).orElse(null),
-                last.map(beat -> heartbeatInfo(beat.heartbeat(), drift, beat.remoteAddress()))
+                last.map(beat -> heartbeatInfo(
+                                beat.heartbeatAsOf(context.presence().now()), drift, beat.remoteAddress()))
                         .orElse(null),
                 null,
                 stale);

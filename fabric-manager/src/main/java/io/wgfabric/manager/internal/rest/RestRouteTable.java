@@ -397,7 +397,7 @@ final class RestRouteTable {
                 route(GET, "/v1/mesh", mesh::show, VIEWER, MANAGER)
                         .named(ApiTag.MESH, "getMeshSettings")
                         .describedAs(
-                                "Returns the topology, hubs, automatic key rotation interval, relay rate and PSK setting.")
+                                "Returns the topology, hubs, automatic key rotation interval, relay rate, MTU and PSK setting.")
                         .returns(ApiResponses.MeshResponse.class),
                 route(GET, "/v1/mesh/tunnels", pairs::listForMesh, VIEWER, MANAGER)
                         .named(ApiTag.MESH, "listTunnelReports")
@@ -406,7 +406,8 @@ final class RestRouteTable {
                         .returnsPage(ApiResponses.NodeTunnelReports.class, NodeConnectivityResource.MAX_NODES),
                 route(PUT, "/v1/mesh", mesh::update, ADMIN)
                         .named(ApiTag.MESH, "setMeshSettings")
-                        .describedAs("Replaces the topology, the automatic key rotation interval and the relay rate.")
+                        .describedAs(
+                                "Replaces the topology, the automatic key rotation interval, the relay rate and the MTU.")
                         .accepts(ApiRequests.MeshSettingsRequest.class)
                         .conditional()
                         .returns(ApiResponses.MeshResponse.class),

@@ -143,7 +143,7 @@ class OperatorApiTest extends ManagerTestBase {
         assertEquals("9.9", row.path("version").asString());
         assertEquals("kernel 1.0.0", row.path("backend").asString());
         assertEquals("127.0.0.1", row.path("remoteAddress").asString());
-        assertEquals(119, row.path("traffic").path("oldestHandshakeSeconds").asInt());
+        assertTrue(row.path("traffic").path("oldestHandshakeSeconds").asInt() >= 119);
         assertEquals(1 << 21, row.path("traffic").path("sentBytes").asInt());
         assertEquals(3, row.path("applied").asInt());
         assertTrue(row.path("lastSeen").isString());

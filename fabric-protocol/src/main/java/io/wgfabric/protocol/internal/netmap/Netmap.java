@@ -11,6 +11,7 @@ import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.DnsSettings;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.KeyRotation;
+import io.wgfabric.api.internal.state.MeshSettings;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.SigningKeyVersions;
@@ -84,8 +85,7 @@ public record Netmap(
         @Nullable DnsSettings dns,
         @Nullable GatewaySettings gateways,
         @Nullable Integer minFeatureLevel) {
-    /** The default MTU, as in wg-quick. It is Ethernet's 1,500 bytes minus the IPv6 and WireGuard overhead. */
-    public static final int DEFAULT_MTU = 1420;
+    public static final int DEFAULT_MTU = MeshSettings.DEFAULT_MTU;
 
     public Netmap {
         Objects.requireNonNull(cluster);
@@ -478,7 +478,7 @@ public record Netmap(
                 cluster.id(),
                 cluster.epoch(),
                 view.revision(),
-                DEFAULT_MTU,
+                cluster.meshSettings().mtuOrDefault(),
                 cluster.pools(),
                 members,
                 oldest,

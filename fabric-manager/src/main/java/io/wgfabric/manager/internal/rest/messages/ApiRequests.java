@@ -74,16 +74,18 @@ public final class ApiRequests {
     }
 
     /**
-     * A request to replace the topology, the key rotation interval and the relay rate.
+     * A request to replace the topology, the key rotation interval, the relay rate and the MTU.
      *
      * @param topology which nodes have direct tunnels to each other
      * @param rotateEverySeconds the age at which WireGuard keys are rotated; null to disable automatic rotation
      * @param relayMbps the megabits per second that each relay forwards; 0 to forward no traffic. Default: 1000
+     * @param mtu the upper bound of the overlay MTU, from 1280 to 8920 bytes. Default: 1420
      */
     public record MeshSettingsRequest(
             @TextOf(Topology.class) String topology,
             @Nullable Long rotateEverySeconds,
-            @Nullable Integer relayMbps) {}
+            @Nullable Integer relayMbps,
+            @Nullable Integer mtu) {}
 
     /**
      * A request to enable or disable WireGuard preshared keys (PSKs).
