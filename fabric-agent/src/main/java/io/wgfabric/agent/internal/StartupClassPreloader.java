@@ -1,8 +1,10 @@
 package io.wgfabric.agent.internal;
 
+import io.wgfabric.agent.internal.paths.PathCoordinator;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.NetmapDelta;
+import io.wgfabric.protocol.internal.udp.UdpEventLoop;
 import io.wgfabric.protocol.internal.wire.JoinRequest;
 import io.wgfabric.protocol.internal.wire.JoinResponse;
 import java.security.GeneralSecurityException;
@@ -12,7 +14,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import org.bouncycastle.math.ec.rfc8032.Ed25519;
 
-/** Initializes the TLS, signature and JSON libraries in the background, to shorten the agent's startup. */
+/** Initializes the TLS, signature, JSON and socket libraries in the background, to shorten the agent's startup. */
 public final class StartupClassPreloader extends Thread {
     private final boolean joining;
 
@@ -41,6 +43,8 @@ public final class StartupClassPreloader extends Thread {
             Json.warmUp(Netmap.class);
             Json.warmUp(NetmapDelta.class);
             CertificateFactory.getInstance("X.509");
+            UdpEventLoop.warmUp();
+            PathCoordinator.warmUp();
         } catch (GeneralSecurityException e) {
             // Ignored: the code that needs the algorithm reports the error.
         }

@@ -53,6 +53,7 @@ final class MisleadingAdviceTest extends NamespaceTestBase {
     /** Adds a host behind a masquerading router of its own. */
     private NamespaceTestHost addSite(String name) {
         NamespaceTestHost router = addHost("r" + name);
+        var unused = network.addDelay(router, Duration.ofMillis(5));
         router.nft(MASQUERADE);
         routers.put(name, router);
         return network.addBehind(router, name, "10.1." + routers.size() + ".2");

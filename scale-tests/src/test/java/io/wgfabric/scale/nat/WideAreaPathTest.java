@@ -53,7 +53,7 @@ final class WideAreaPathTest extends NamespaceTestBase {
     @Order(1)
     void completesHandshakeThroughRelayIfFirewallDropsIt() {
         network.backbone().nft(DROP_WIREGUARD.formatted("1-2"));
-        table.addRow("handshakes dropped: first reply", a.machine().awaitPing(b.v4()));
+        table.addRow("handshakes dropped: first reply", awaitReply(a, b));
     }
 
     @Test
@@ -120,9 +120,9 @@ final class WideAreaPathTest extends NamespaceTestBase {
     @Order(4)
     void returnsToNearerRelayAfterItsRestart() {
         network.backbone().nft(BLOCK_DIRECT_PATHS);
-        a.machine().awaitPing(b.v4());
+        awaitReply(a, b);
         nearManager.kill();
-        a.machine().awaitPing(b.v4());
+        awaitReply(a, b);
         assertFalse(answersWithin(300));
         assertLossless(pings -> {
             nearManager.restart();
@@ -163,10 +163,12 @@ final class WideAreaPathTest extends NamespaceTestBase {
         router.sh("cd /proc/sys/net/netfilter; echo 20 | tee nf_conntrack_udp_timeout nf_conntrack_udp_timeout_stream");
         NodeDriver c = cluster.addPeer(network.addBehind(router, "c", "10.1.0.2"));
         awaitNatDetected(c);
-        await(
-                "the mappings to expire",
-                () -> !router.sh("conntrack -L -p udp --dport 7443").contains("dport="));
-        Duration elapsed = b.machine().awaitPing(c.v4());
+        router.nft("table inet lab-udp { chain c { type filter hook forward priority 0; udp dport 7443 counter; }; }");
+        await("the mappings to expire", () -> {
+            long before = router.countedPackets("lab-udp");
+            return !Await.poll(Duration.ofMillis(20_500), () -> router.countedPackets("lab-udp") != before);
+        });
+        Duration elapsed = awaitReply(b, c);
         table.addRow("first reply after the NAT has timed out", elapsed);
         assertTrue(elapsed.toSeconds() < 4, "the pair has waited for the next keepalive: " + elapsed);
     }
@@ -205,5 +207,9 @@ final class WideAreaPathTest extends NamespaceTestBase {
         try (ContinuousPing pings = a.startPing(b.v4(), PING_INTERVAL)) {
             assertEquals(0, pings.measureDuring(() -> action.accept(pings)).lost());
         }
+    }
+
+    private static Duration awaitReply(NodeDriver from, NodeDriver to) {
+        return await("a reply from " + to, () -> from.reaches(to.v4()));
     }
 }

@@ -2,6 +2,7 @@ package io.wgfabric.agent.internal.backend;
 
 import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
 import io.wgfabric.agent.internal.wireguard.PeerConfig;
+import io.wgfabric.agent.internal.wireguard.PeerTraffic;
 import io.wgfabric.agent.internal.wireguard.WireGuardChange;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
@@ -33,6 +34,8 @@ public final class UapiCodec implements WireGuardChange.PeerVisitor {
     private static final byte[] PEER = ascii("\npublic_key=");
     private static final byte[] PRESHARED_KEY = ascii("\npreshared_key=");
 
+    private static final byte[] RECEIVED = ascii("\nrx_bytes=");
+    private static final byte[] SENT = ascii("\ntx_bytes=");
     private static final String ERRNO = "errno=";
 
     /** The maximum length of the errno trailer of a UAPI response. It includes the terminating empty line. */
@@ -194,6 +197,38 @@ public final class UapiCodec implements WireGuardChange.PeerVisitor {
             peers.put(peer.key, peer.toPeer());
         }
         return new WireGuardState(publicKey, port, peers);
+    }
+
+    /** Parses only the counters in the response to a {@code get} request, and overwrites the response with zeros. */
+    static Map<PublicKey, PeerTraffic> parseTraffic(byte[] response) {
+        Map<PublicKey, PeerTraffic> traffic = new HashMap<>();
+        for (int peer = valueAfter(response, 0, PEER);
+                peer < response.length;
+                peer = valueAfter(response, peer, PEER)) {
+            traffic.put(
+                    PublicKey.of(
+                            HEX.parseHex(new String(response, peer, 2 * PublicKey.BYTES, StandardCharsets.US_ASCII))),
+                    new PeerTraffic(numberAfter(response, peer, RECEIVED), numberAfter(response, peer, SENT)));
+        }
+        Arrays.fill(response, (byte) 0);
+        return traffic;
+    }
+
+    /** Returns the position that follows the next occurrence of a name, or the length of the response. */
+    private static int valueAfter(byte[] response, int from, byte[] name) {
+        int pos = from;
+        for (int matched = 0; matched < name.length && pos < response.length; pos++) {
+            matched = response[pos] == name[matched] ? matched + 1 : 0;
+        }
+        return pos;
+    }
+
+    private static long numberAfter(byte[] response, int from, byte[] name) {
+        long number = 0;
+        for (int pos = valueAfter(response, from, name); pos < response.length && isDigit(response[pos]); pos++) {
+            number = 10 * number + response[pos] - '0';
+        }
+        return number;
     }
 
     private static @Nullable PublicKey extractPublicKey(byte[] response, Function<byte[], PublicKey> derivePublicKey) {

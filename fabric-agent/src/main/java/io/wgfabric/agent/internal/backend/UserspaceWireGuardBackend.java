@@ -2,6 +2,7 @@ package io.wgfabric.agent.internal.backend;
 
 import io.wgfabric.agent.internal.routing.Iproute2Client;
 import io.wgfabric.agent.internal.system.ProcessRunner;
+import io.wgfabric.agent.internal.wireguard.PeerTraffic;
 import io.wgfabric.agent.internal.wireguard.WireGuardChange;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.protocol.internal.crypto.PrivateKey;
@@ -10,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -37,6 +39,12 @@ final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
     private static final Pattern VERSION = Pattern.compile("^wireguard-go( v[0-9][0-9.]{0,31})$");
     private static final Path SOCKET_DIRECTORY = Path.of("/var/run/wireguard");
     private static final int EADDRINUSE = 98;
+
+    /**
+     * The garbage that wireguard-go may accumulate, relative to its live heap. That heap consists of packet buffers that
+     * are mostly untouched, so the default of 100 would multiply its resident memory.
+     */
+    private static final int GO_GARBAGE_PERCENT = 10;
 
     /** How long a WireGuard process may take to start. Generous, as the kernel creates interfaces one at a time. */
     private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
@@ -96,6 +104,11 @@ final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
         return UapiCodec.parse(
                 peerFilter == null ? response : UapiCodec.filterPeers(response, peerFilter),
                 secret -> publicKey(name, secret));
+    }
+
+    @Override
+    public Map<PublicKey, PeerTraffic> traffic() {
+        return UapiCodec.parseTraffic(fetchConfig(mainInterface));
     }
 
     private PublicKey publicKey(String name, byte[] secret) {
@@ -209,9 +222,15 @@ final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
      * the agent do not reach WireGuard.
      */
     private List<String> startCommand(String name) {
-        return ProcessRunner.locate("setsid") == null
-                ? List.of(implementation, name)
-                : List.of("setsid", implementation, name);
+        List<String> command = new ArrayList<>();
+        if (ProcessRunner.locate("setsid") != null) {
+            command.add("setsid");
+        }
+        if (System.getenv("GOGC") == null) {
+            command.addAll(List.of("env", "GOGC=" + GO_GARBAGE_PERCENT));
+        }
+        command.addAll(List.of(implementation, name));
+        return command;
     }
 
     private static void removeStaleSocket(String name) {

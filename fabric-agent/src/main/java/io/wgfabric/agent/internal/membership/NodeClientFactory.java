@@ -13,6 +13,7 @@ import io.wgfabric.protocol.internal.storage.IdentityStore;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 
 /** Creates manager API clients that authenticate with the node's certificate. */
@@ -38,11 +39,11 @@ public final class NodeClientFactory {
 
     /** Returns a client that connects to the given managers ({@code HOST:PORT}) with the node's certificate. */
     public static ControlPlaneClient of(LocalNodeStore store, List<String> managers) throws IOException {
-        ReloadableKeyManager keyManager = keyManager(store.identityStore());
+        Supplier<ReloadableKeyManager> keyManager = keyManager(store.identityStore());
         ClusterTrustManager trust = trustManager(store.identityStore());
         ProxySettings proxies = ProxySettings.forRole(store.identity().role());
         return new ControlPlaneClient(
-                new HttpClientPool(() -> TlsContexts.context(keyManager, trust), proxies), managers, null);
+                new HttpClientPool(() -> TlsContexts.context(keyManager.get(), trust), proxies), managers, null);
     }
 
     /** Returns the managers' overlay addresses, unless the operating system has no route to them. */
@@ -52,11 +53,15 @@ public final class NodeClientFactory {
 
     /** Returns a TLS context that presents the node's current certificate and trusts the cluster's managers. */
     static SSLContext tlsContext(IdentityStore store) throws IOException {
-        return TlsContexts.context(keyManager(store), trustManager(store));
+        return TlsContexts.context(keyManager(store).get(), trustManager(store));
     }
 
-    private static ReloadableKeyManager keyManager(IdentityStore store) throws IOException {
-        return new ReloadableKeyManager(store.tlsKey(), store.certificate(), store.trustBundle());
+    /** Reads the files now, but builds the chain on first use. Its signature checks need not delay the tunnels. */
+    private static Supplier<ReloadableKeyManager> keyManager(IdentityStore store) throws IOException {
+        var key = store.tlsKey();
+        var certificate = store.certificate();
+        var trustBundle = store.trustBundle();
+        return () -> new ReloadableKeyManager(key, certificate, trustBundle);
     }
 
     /** Returns a trust manager that accepts only managers of the node's cluster. */

@@ -61,7 +61,8 @@ public record PeerStats(int livePeers, @Nullable TrafficStats traffic, List<Tunn
                 Optional.ofNullable(sessionAge(member, actual, now))
                         .ifPresent(age -> reports.add(TunnelStatus.direct(member.id(), age)));
             } else if (connection != null) {
-                report(connection, connections, sessionAge(member, actual, now)).ifPresent(reports::add);
+                report(connection, connections, sessionAge(member, actual, now))
+                        .ifPresent(report -> reports.add(report.withMtu(connection.mtu())));
             }
         }
         PeerStats totals = of(actual, now);

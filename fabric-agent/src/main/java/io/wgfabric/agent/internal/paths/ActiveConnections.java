@@ -1,5 +1,6 @@
 package io.wgfabric.agent.internal.paths;
 
+import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
@@ -21,8 +22,11 @@ final class ActiveConnections {
     /** How long a path may answer checks without a WireGuard session. Allows for one repeated handshake. */
     private static final long HANDSHAKE_MILLIS = 6_000;
 
-    /** @param hasSession whether WireGuard has a session; checks prove only that the peer's agent is reachable */
-    private record Entry(ConnectionSnapshot connection, boolean hasSession) {}
+    /**
+     * @param hasSession whether WireGuard has a session; checks prove only that the peer's agent is reachable
+     * @param needsHandshake see {@link ObservedPeerState#needsHandshake}
+     */
+    private record Entry(ConnectionSnapshot connection, boolean hasSession, boolean needsHandshake) {}
 
     private final Map<NodeId, Entry> entries = new TreeMap<>();
 
@@ -34,16 +38,13 @@ final class ActiveConnections {
             entries.remove(peer.id());
         } else {
             boolean hasSession = input.isLive(peer, InterfaceSlot.MAIN) || input.isLive(peer, InterfaceSlot.SPARE);
-            entries.put(peer.id(), new Entry(inUse, hasSession));
+            ObservedPeerState entry = input.entry(peer, inUse.equals(main) ? InterfaceSlot.MAIN : InterfaceSlot.SPARE);
+            entries.put(peer.id(), new Entry(inUse, hasSession, entry != null && entry.needsHandshake(input.now())));
         }
     }
 
     void retain(Predicate<NodeId> keep) {
         entries.keySet().removeIf(keep.negate());
-    }
-
-    int size() {
-        return entries.size();
     }
 
     boolean isEmpty() {
@@ -63,9 +64,7 @@ final class ActiveConnections {
             PathState state = entry.connection().state();
             boolean switched =
                     state.phase() == PathPhase.RELAYED && entry.connection().millisInPhase() < SWITCH_MILLIS;
-            boolean inHandshake = state.isConnected()
-                    && !entry.hasSession()
-                    && entry.connection().millisInPhase() < HANDSHAKE_MILLIS;
+            boolean inHandshake = state.phase() == PathPhase.DIRECT && entry.needsHandshake();
             if (switched || inHandshake || (state.isSuspect() && state.phase() != PathPhase.UNREACHABLE)) {
                 unsettled.add(peer);
             }

@@ -2,12 +2,14 @@ package io.wgfabric.agent.internal.paths;
 
 import io.wgfabric.agent.internal.host.HostNetwork;
 import io.wgfabric.agent.internal.host.SharedPorts;
+import io.wgfabric.agent.internal.paths.ReplayGuard.Sequence;
 import io.wgfabric.agent.internal.relay.RelayAddress;
 import io.wgfabric.agent.internal.relay.RelayStatus;
 import io.wgfabric.agent.internal.system.ReconcileScheduler;
 import io.wgfabric.agent.internal.underlay.MtuCalculator;
 import io.wgfabric.agent.internal.wireguard.WireGuardBackend;
 import io.wgfabric.agent.internal.wireguard.WireGuardChange;
+import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
@@ -15,6 +17,8 @@ import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import io.wgfabric.protocol.internal.relay.CheckEnvelope;
+import io.wgfabric.protocol.internal.relay.StunMessage;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
 import io.wgfabric.protocol.internal.udp.UdpEventLoop;
 import java.io.IOException;
@@ -41,12 +45,8 @@ import org.jspecify.annotations.Nullable;
 public final class PathCoordinator implements PeerConnectionManager.Listener {
     private static final Logger LOGGER = System.getLogger(PathCoordinator.class.getName());
 
-    /** The interval between reads of WireGuard's counters while a path is in doubt. */
+    /** The interval between reads of WireGuard's counters while a path is in doubt or the node is busy. */
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
-
-    // One sample of all peers' counters costs about as much as this many checks, plus one for each group of peers.
-    private static final int CHECKS_PER_SAMPLE = 6;
-    private static final int SAMPLED_PEERS_PER_CHECK = 20;
 
     private final NodeId self;
     private final PathReport.Store settings;
@@ -66,7 +66,9 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
     private volatile boolean isRotating;
 
     /** The report in the data directory; null if there is none. */
-    private volatile @Nullable PathReport stored;
+    private @Nullable PathReport stored;
+
+    private volatile PathReport latest;
 
     /** Null until the first selection, and while the interfaces are down. */
     private @Nullable PathSelector selector;
@@ -90,8 +92,21 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
         this.scheduler = scheduler;
         this.localManager = localManager;
         stored = settings.pathReport().orElse(null);
-        sessions = new SessionHistory(stored == null ? List.of() : stored.sessions());
+        latest = Objects.requireNonNullElse(stored, PathReport.INITIAL);
+        sessions = new SessionHistory(latest.sessions());
         hubs = new HubMonitor(host::ping, () -> fullPass.run());
+    }
+
+    /** Signs and verifies one check in advance, so that the first packet to a peer does not wait for that code to load. */
+    public static void warmUp() {
+        NodeId node = NodeId.of(0);
+        Bytes key = StunMessage.newTransaction();
+        var check = new ConnectivityCheck(
+                StunMessage.REQUEST, key, Sequence.NONE, Sequence.NONE, ConnectivityCheck.Purpose.ROUTINE, null, false);
+        var unused = CheckEnvelope.unwrap(CheckEnvelope.wrap(check.encode(node, node, key), 0))
+                .filter(message ->
+                        ConnectivityCheck.claimedSender(message, node).isPresent())
+                .flatMap(message -> ConnectivityCheck.verify(message, key));
     }
 
     /** Sets the action that requests a full reconcile pass. */
@@ -224,18 +239,20 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
             try {
                 ifConnected(manager -> manager.onTrafficSample(tunnel.traffic()));
             } catch (NetworkConfigException e) {
-                // The connections resume their checks, and the full pass repairs or reports the interface.
+                // The full pass repairs or reports the interface.
                 fullPass.run();
             }
         }
     }
 
-    private boolean isBusy() {
-        return active.size() >= CHECKS_PER_SAMPLE + selected().size() / SAMPLED_PEERS_PER_CHECK;
+    /** See {@link PeerConnectionManager#isBusy}. */
+    public boolean isBusy() {
+        PeerConnectionManager manager = connections;
+        return manager != null && manager.isBusy();
     }
 
     private long millisUntilSample() {
-        return sampledAt + PathStateMachine.SAMPLE_INTERVAL_MILLIS - UdpEventLoop.nowMillis();
+        return sampledAt + POLL_INTERVAL.toMillis() - UdpEventLoop.nowMillis();
     }
 
     /** Returns whether a peer's connection is being set up or works. */
@@ -279,15 +296,20 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
                 : Set.copyOf(manager.sharedPorts().agentPorts().values());
     }
 
-    /** Stores the current report if it has changed, and returns it. */
-    public PathReport report(Instant now) {
+    /**
+     * Returns the current report.
+     *
+     * @param mayDefer whether a busy node, whose report changes all the time, may leave storing it to a later call
+     */
+    public PathReport report(Instant now, boolean mayDefer) {
         PeerConnectionManager manager = selector == null ? null : connections;
         PathReport report = new PathReport(
                 manager == null ? List.of() : agentPorts().stream().sorted().toList(),
                 manager == null ? List.of() : manager.relayStatus(),
                 active.report(),
                 sessions.usable(now));
-        if (!report.equals(stored)) {
+        latest = report;
+        if (!(mayDefer && isBusy()) && !report.equals(stored)) {
             try {
                 settings.savePathReport(report);
             } catch (IOException e) {
@@ -301,13 +323,13 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
     /** Stores the report if a relay's status has changed. Nothing else can change on an idle node. */
     public void reportRelayChange(Instant now) {
         if (relayChanged.getAndSet(false)) {
-            var unused = report(now);
+            var unused = report(now, /* mayDefer= */ false);
         }
     }
 
     /** Returns the result of the last call to {@link #report}. Thread-safe. */
     public PathReport lastReport() {
-        return Objects.requireNonNullElse(stored, PathReport.INITIAL);
+        return latest;
     }
 
     /** See {@link PeerConnectionManager#onAddressChange}. */

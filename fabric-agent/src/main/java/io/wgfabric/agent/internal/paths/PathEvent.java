@@ -24,9 +24,6 @@ sealed interface PathEvent {
     /** A path has answered that the {@link PathQualityMonitor} prefers to the selected one. */
     record BetterPathAnswered(NetworkPath path, long roundTripMillis) implements PathEvent {}
 
-    /** Since the last traffic sample, WireGuard has received a packet from the peer, or has had no data for it. */
-    record TrafficAnswered() implements PathEvent {}
-
     /** WireGuard has begun to send data without receiving anything. */
     record TrafficUnanswered() implements PathEvent {}
 

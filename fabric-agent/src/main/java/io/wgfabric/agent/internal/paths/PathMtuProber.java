@@ -18,7 +18,7 @@ final class PathMtuProber {
     static final long SEARCH_INTERVAL_MILLIS = 30_000;
 
     /** The size above which the search starts. Every network that can carry IPv6 leaves room for more. */
-    private static final int FLOOR = 1_024;
+    static final int FLOOR = 1_024;
 
     private static final int STEP = CheckEnvelope.PADDING_BYTES;
 
@@ -42,6 +42,10 @@ final class PathMtuProber {
     /** Returns when {@link #nextRound} must be called. */
     long dueAt() {
         return dueAt;
+    }
+
+    boolean isSearching() {
+        return rounds > 0;
     }
 
     /** Starts over, because the path has changed. The last result applies until there is a new one. */

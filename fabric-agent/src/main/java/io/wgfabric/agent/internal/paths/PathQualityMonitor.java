@@ -15,6 +15,7 @@ final class PathQualityMonitor {
     private long comparisonDueAt;
     private long handshakeOverdueSince = PathState.NEVER;
     private boolean isHandshakeStalled;
+    private long largeSampleAt = Long.MIN_VALUE;
 
     PathMtuProber mtu() {
         return mtu;
@@ -30,8 +31,22 @@ final class PathQualityMonitor {
     }
 
     /** Returns when the next probe or comparison is due. */
-    long dueAt() {
-        return Math.min(mtu.dueAt(), canImprove() ? comparisonDueAt : Long.MAX_VALUE);
+    long dueAt(boolean samplesTraffic) {
+        return Math.min(probeDueAt(samplesTraffic), canImprove() ? comparisonDueAt : Long.MAX_VALUE);
+    }
+
+    /** A search is skipped if no sample since the previous one had enough traffic for a large packet. */
+    long probeDueAt(boolean samplesTraffic) {
+        return samplesTraffic
+                        && !mtu.isSearching()
+                        && largeSampleAt < mtu.dueAt() - PathMtuProber.SEARCH_INTERVAL_MILLIS
+                ? Long.MAX_VALUE
+                : mtu.dueAt();
+    }
+
+    /** Records the bytes that were sent between two samples. */
+    void recordSent(long bytes, long now) {
+        largeSampleAt = bytes > PathMtuProber.FLOOR ? now : largeSampleAt;
     }
 
     /** Returns whether to measure the other paths now, and if so, assumes that this is done. */

@@ -21,9 +21,6 @@ final class PathStateMachine {
     /** How long a connection stays up without traffic. Exceeds the 10 s after which WireGuard acknowledges data. */
     static final long IDLE_AFTER_MILLIS = 14_000;
 
-    /** The interval at which a node with many direct connections samples WireGuard's counters, instead of checking each. */
-    static final long SAMPLE_INTERVAL_MILLIS = 1_000;
-
     // Timeouts are fractions of the check interval, which is longer on a node with many connections or little CPU.
 
     /** The fraction after which a connecting node tries the relays too. It doubles with each round of checks. */
@@ -120,10 +117,7 @@ final class PathStateMachine {
         if (event instanceof PathEvent.BetterPathAnswered answer) {
             return switchTo(state, answer.path(), answer.roundTripMillis());
         }
-        if (event instanceof PathEvent.TrafficAnswered) {
-            // If only this end's packets are lost, the peer misses them and reports the failure.
-            return postpone(state, SAMPLE_INTERVAL_MILLIS + intervalMillis);
-        }
+
         if (event instanceof PathEvent.TrafficUnanswered) {
             return checkNow(state);
         }
@@ -198,13 +192,6 @@ final class PathStateMachine {
         return leavesDirect ? result.and(Action.ANNOUNCE_FAILOVER) : result;
     }
 
-    /** Delays the next check, unless one is unanswered. */
-    private Transition postpone(PathState state, long delayMillis) {
-        PathState.Checks checks = state.checks();
-        return new Transition(
-                checks.unanswered() > 0 ? state : state.withChecks(now + delayMillis, 0, checks.roundTripMillis()));
-    }
-
     private Transition onCheck(PathState state, PathEvent.CheckReceived check) {
         NetworkPath path = check.path();
         if (check.purpose() == Purpose.FAILOVER && path instanceof NetworkPath.Relayed) {
@@ -214,13 +201,17 @@ final class PathStateMachine {
         boolean confirms = check.purpose() == Purpose.ROUTINE && state.isConnected() && path.equals(state.path());
         if (confirms && state.checks().unanswered() == 0) {
             // The peer monitors this path and reports a failure, so one end's checks suffice.
-            return postpone(state, intervalMillis * 5 / 4);
+            return new Transition(state.withChecks(
+                    now + intervalMillis * 5 / 4, 0, state.checks().roundTripMillis()));
         }
         Transition result = new Transition(state);
         if (check.purpose() == Purpose.DISCOVERY && now - state.discoveredAt() >= MIN_HOLE_PUNCH_INTERVAL_MILLIS) {
-            PathState punched = state.withDiscoveredAt(now);
-            result = (state.phase() == PathPhase.DIRECT ? checkNow(punched) : new Transition(punched))
-                    .and(Action.PUNCH_HOLES);
+            boolean isInDoubt = state.phase() == PathPhase.DIRECT && !path.equals(state.path());
+            result = isInDoubt ? checkNow(state) : result;
+            // The response to a direct check opens this node's NAT by itself.
+            if (path instanceof NetworkPath.Relayed) {
+                result = new Transition(result.state().withDiscoveredAt(now), result.actions()).and(Action.PUNCH_HOLES);
+            }
         }
         boolean wanted = switch (state.phase()) {
             case IDLE -> false;

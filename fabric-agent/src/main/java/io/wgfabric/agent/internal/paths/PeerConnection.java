@@ -49,6 +49,12 @@ final class PeerConnection {
 
         long checkIntervalMillis();
 
+        /** Returns how much later than usual a response may be, because other connections are being set up too. */
+        long backlogMillis();
+
+        /** Returns whether {@link #onTrafficSample} is called every second. */
+        boolean samplesTraffic();
+
         /** Returns whether this node is starved of CPU. */
         boolean isOverloaded();
 
@@ -130,6 +136,9 @@ final class PeerConnection {
     /** The path on which the latest held handshake response has already been sent. */
     private @Nullable NetworkPath respondedOn;
 
+    /** The path on which a stale check was last repeated. */
+    private @Nullable NetworkPath repeatedOn;
+
     private boolean peerOverloaded;
     private int relayTurn;
     private int heldSentUnverified;
@@ -200,7 +209,13 @@ final class PeerConnection {
         if (endpoint != null && received > 0) {
             learned = endpoint;
         }
-        boolean traffic = Math.max(received, sent) > WireGuardMessageType.KEEPALIVE_BYTES;
+        // Samples have already dated the traffic of an active connection, and more precisely.
+        boolean isSampled = environment.samplesTraffic()
+                && state.phase() != PathPhase.IDLE
+                && entry != null
+                && entry.receivedBytes() == sample.receivedBytes()
+                && entry.sentBytes() == sample.sentBytes();
+        boolean traffic = !isSampled && Math.max(received, sent) > WireGuardMessageType.KEEPALIVE_BYTES;
         if (traffic || state.phase() != PathPhase.IDLE) {
             handle(new PathEvent.CountersRead(traffic, received > 0, endpoint));
         }
@@ -212,24 +227,37 @@ final class PeerConnection {
         }
     }
 
-    /** Takes note of WireGuard's counters, which replace the checks of a direct path while they show that it works. */
-    void onTrafficSample(PeerTraffic current) {
+    /**
+     * Takes note of WireGuard's counters, which replace the checks of a direct path while they show that it works. If only this
+     * end's packets are lost, the peer misses them and reports the failure.
+     *
+     * @return whether the connection may have to wake or go idle, for which it must {@link #observe} the whole entry
+     */
+    boolean onTrafficSample(PeerTraffic current) {
+        long sent = current.sentBytes() - sample.sentBytes();
+        long received = current.receivedBytes() - sample.receivedBytes();
+        boolean hasTraffic = Math.max(sent, received) > WireGuardMessageType.KEEPALIVE_BYTES;
         boolean sentOneWay = sendsOneWay;
-        sendsOneWay = current.receivedBytes() == sample.receivedBytes()
-                && current.sentBytes() - sample.sentBytes() > WireGuardMessageType.KEEPALIVE_BYTES;
         sample = current;
-        if (state.phase() == PathPhase.DIRECT && !sendsOneWay) {
-            handle(new PathEvent.TrafficAnswered());
-        } else if (state.phase() == PathPhase.DIRECT && !sentOneWay) {
+        sendsOneWay = hasTraffic && received == 0;
+        if (state.phase() == PathPhase.IDLE) {
+            return hasTraffic;
+        }
+        long now = environment.nowMillis();
+        state = hasTraffic ? state.withTrafficAt(now) : state;
+        quality.recordSent(sent, now);
+        if (state.phase() == PathPhase.DIRECT && sendsOneWay && !sentOneWay) {
             isUrgent = true;
             handle(new PathEvent.TrafficUnanswered());
         }
+        scheduleTimer();
+        return now - state.trafficAt() >= PathStateMachine.IDLE_AFTER_MILLIS;
     }
 
     void onTimer() {
         long now = environment.nowMillis();
         timerDueAt = Long.MAX_VALUE;
-        if (now >= state.checks().dueAt()) {
+        if (now >= checkDueAt()) {
             handle(new PathEvent.CheckDue());
         }
         if (state.isConnected()) {
@@ -240,7 +268,7 @@ final class PeerConnection {
 
     /** Sends the MTU probes and the checks of other paths that are due. */
     private void examine(NetworkPath selected, long now) {
-        if (now >= quality.mtu().dueAt()) {
+        if (now >= quality.probeDueAt(environment.samplesTraffic())) {
             long timeout = checkIntervalMillis() / 5 + state.checks().roundTripMillis();
             updateMtu(prober -> prober.nextRound(environment.interfaceMtu(), timeout, now)
                     .forEach(size -> sendCheck(selected, Purpose.TRIGGERED, size, /* mayRepeat= */ true)));
@@ -266,12 +294,25 @@ final class PeerConnection {
         }
     }
 
-    private void scheduleTimer() {
-        long dueAt = Math.min(state.checks().dueAt(), state.isConnected() ? quality.dueAt() : Long.MAX_VALUE);
-        if (state.phase() != PathPhase.IDLE && dueAt != timerDueAt) {
+    /** Must also be called when {@link Environment#samplesTraffic} has changed. */
+    void scheduleTimer() {
+        long dueAt = Math.min(
+                checkDueAt(), state.isConnected() ? quality.dueAt(environment.samplesTraffic()) : Long.MAX_VALUE);
+        if (state.phase() != PathPhase.IDLE && dueAt < timerDueAt) {
             timerDueAt = dueAt;
             environment.schedule(Math.max(0, dueAt - environment.nowMillis()));
         }
+    }
+
+    private long checkDueAt() {
+        PathState.Checks checks = state.checks();
+        if (state.phase() == PathPhase.CONNECTING) {
+            // Waiting does not help with a peer that only a relay can ask to open its NAT.
+            return checks.dueAt()
+                    + (config.fallback() == null && checks.unanswered() == 1 ? 0 : environment.backlogMillis());
+        }
+        boolean isProven = state.phase() == PathPhase.DIRECT && checks.unanswered() == 0 && !sendsOneWay;
+        return isProven && environment.samplesTraffic() ? Long.MAX_VALUE : checks.dueAt();
     }
 
     /** Handles a packet that the local WireGuard has sent to the agent. */
@@ -345,11 +386,17 @@ final class PeerConnection {
         learned = path instanceof NetworkPath.Direct direct ? direct.endpoint() : learned;
 
         Bytes initiation = check.initiation();
-        if (initiation != null && handshakes.accept(initiation, now)) {
-            environment.sendToWireGuard(Unpooled.wrappedBuffer(initiation.toArray()));
-            wake();
+        boolean isDelivered = initiation != null && handshakes.accept(initiation, now);
+        if (isDelivered) {
+            environment.sendToWireGuard(
+                    Unpooled.wrappedBuffer(Objects.requireNonNull(initiation).toArray()));
         }
-        handle(new PathEvent.CheckReceived(path, purpose));
+        if (isDelivered && state.phase() == PathPhase.IDLE && purpose != Purpose.FAILOVER) {
+            // This sends all the checks that the peer's could ask for.
+            wake();
+        } else {
+            handle(new PathEvent.CheckReceived(path, purpose));
+        }
     }
 
     /** A response counts only on the path of its request, because only that proves both directions. */
@@ -366,6 +413,7 @@ final class PeerConnection {
                     new PendingCheck(
                             request.path(), request.sentAt(), request.initiation(), null, request.probedMtu()));
             replayGuard.continueAfter(response.acknowledged());
+            repeatedOn = path;
             sendCheck(request.path(), repeatAs, request.probedMtu(), /* mayRepeat= */ false);
         } else if (response.type() == StunMessage.SUCCESS && request.path().equals(path)) {
             pendingChecks.remove(response.transaction());
@@ -409,6 +457,7 @@ final class PeerConnection {
         }
         if (state.phase() == PathPhase.IDLE) {
             pendingChecks.clear();
+            repeatedOn = null;
             peerOverloaded = false;
         } else if (state.isConnected() && !(before.isConnected() && Objects.equals(before.path(), state.path()))) {
             quality.onSelected(Objects.requireNonNull(state.path()), now);
@@ -434,7 +483,9 @@ final class PeerConnection {
             if (actions.contains(action)) {
                 switch (action) {
                     case CHECK_SENDER ->
-                        Optional.ofNullable(sender).ifPresent(path -> checks.put(path, Purpose.TRIGGERED));
+                        Optional.ofNullable(sender)
+                                .filter(path -> !awaitsRepeatedCheck(path))
+                                .ifPresent(path -> checks.put(path, Purpose.TRIGGERED));
                     case CHECK_SELECTED -> checks.put(Objects.requireNonNull(state.path()), Purpose.ROUTINE);
                     case PUNCH_HOLES -> directPaths().forEach(path -> checks.put(path, Purpose.ROUTINE));
                     case DISCOVER_DIRECT -> directPaths().forEach(path -> checks.put(path, Purpose.DISCOVERY));
@@ -445,6 +496,11 @@ final class PeerConnection {
             }
         }
         checks.forEach((path, purpose) -> sendCheck(path, purpose, 0, /* mayRepeat= */ true));
+    }
+
+    /** A path that has just reported a stale check is open, so the repeated one needs no company. */
+    private boolean awaitsRepeatedCheck(NetworkPath path) {
+        return path.equals(repeatedOn) && state.phase() == PathPhase.CONNECTING;
     }
 
     /** Opens this node's NAT for the peer, and shows it this node's current address. It does not wake either end. */

@@ -68,6 +68,18 @@ public final class PeerConnectionManager implements AutoCloseable {
     /** Stretches the check interval on a node with many active connections, to bound its packet rate. */
     private static final long CHECK_INTERVAL_MILLIS_PER_CONNECTION = 50;
 
+    /**
+     * Delays the retries of connections that are set up at the same time. Their responses queue up, and retries would make
+     * that queue longer.
+     */
+    private static final long BACKLOG_MILLIS_PER_CONNECTION = 100;
+
+    private static final long MAX_BACKLOG_MILLIS = 2_000;
+
+    // One sample of all peers' counters costs about as much as this many checks, plus one for each group of peers.
+    private static final int CHECKS_PER_SAMPLE = 6;
+    private static final int SAMPLED_PEERS_PER_CHECK = 20;
+
     /** The unanswered rounds of checks that raise doubts about the relays too. */
     private static final int VERIFY_RELAYS_AFTER = 4;
 
@@ -119,9 +131,12 @@ public final class PeerConnectionManager implements AutoCloseable {
     private final Map<Endpoint, Peer> draining = new ConcurrentHashMap<>();
     private volatile List<RelayStatus> relayStatus = List.of();
     private volatile String lastError = "";
+    private List<RelayAddress> desiredRelays = List.of();
     private int proxyPort;
     private int interfaceMtu = Netmap.DEFAULT_MTU;
     private int activeCount;
+    private int connectingCount;
+    private volatile boolean isBusy;
     private boolean isBehindNat;
 
     /** The time from which having no relay is a failure, rather than a part of starting. */
@@ -243,13 +258,29 @@ public final class PeerConnectionManager implements AutoCloseable {
         loop.execute(() -> slot(InterfaceSlot.MAIN).peers().values().forEach(peer -> peer.connection.announce()));
     }
 
+    /** Returns whether so many connections are active that they rely on {@link #onTrafficSample} instead of checks. */
+    boolean isBusy() {
+        return isBusy;
+    }
+
+    private void count(PathPhase before, PathPhase after) {
+        activeCount += (after == PathPhase.IDLE ? 0 : 1) - (before == PathPhase.IDLE ? 0 : 1);
+        connectingCount += (after == PathPhase.CONNECTING ? 1 : 0) - (before == PathPhase.CONNECTING ? 1 : 0);
+        boolean wasBusy = isBusy;
+        isBusy = activeCount
+                >= CHECKS_PER_SAMPLE + slot(InterfaceSlot.MAIN).peers().size() / SAMPLED_PEERS_PER_CHECK;
+        if (wasBusy && !isBusy) {
+            forEachConnection(PeerConnection::scheduleTimer);
+        }
+    }
+
     /** Passes the counters of the main interface to its connections. */
     void onTrafficSample(Map<PublicKey, PeerTraffic> traffic) {
         loop.execute(() -> {
             for (Peer peer : slot(InterfaceSlot.MAIN).peers().values()) {
                 PeerTraffic sample = traffic.get(peer.connection.config().peerKey());
-                if (sample != null) {
-                    peer.connection.onTrafficSample(sample);
+                if (sample != null && peer.connection.onTrafficSample(sample)) {
+                    listener.onConnectionChange(peer.node, false);
                 }
             }
         });
@@ -263,7 +294,10 @@ public final class PeerConnectionManager implements AutoCloseable {
             }
             isBehindNat = endpoints.reflexive() != null;
             slots.values().forEach(slot -> slot.port().setAddresses(endpoints.addresses()));
-            relays.setRelays(relayAddresses);
+            desiredRelays = relayAddresses;
+            if (relayAddresses.isEmpty()) {
+                relays.setRelays(relayAddresses);
+            }
         });
     }
 
@@ -319,11 +353,15 @@ public final class PeerConnectionManager implements AutoCloseable {
         peer.connection.configure(update.config());
     }
 
-    /** Confirms that WireGuard has the keys of all connections. */
+    /**
+     * Confirms that WireGuard has the keys of all connections. New relays are contacted only now, because their TLS
+     * handshake would slow down the start of the tunnels.
+     */
     void commit() {
         loop.execute(() -> {
             uncommitted.forEach(peer -> peer.isCommitted = true);
             uncommitted.clear();
+            relays.setRelays(desiredRelays);
         });
     }
 
@@ -528,6 +566,16 @@ public final class PeerConnectionManager implements AutoCloseable {
         }
 
         @Override
+        public long backlogMillis() {
+            return Math.min(Math.max(0, connectingCount - 1) * BACKLOG_MILLIS_PER_CONNECTION, MAX_BACKLOG_MILLIS);
+        }
+
+        @Override
+        public boolean samplesTraffic() {
+            return isBusy && slot.id() == InterfaceSlot.MAIN;
+        }
+
+        @Override
         public boolean isOverloaded() {
             return SchedulingDelay.PROCESS.isStarved();
         }
@@ -586,7 +634,7 @@ public final class PeerConnectionManager implements AutoCloseable {
         @Override
         public void onTransition(PathState before, PathState after, PathEvent event) {
             publish();
-            activeCount += (after.phase() == PathPhase.IDLE ? 0 : 1) - (before.phase() == PathPhase.IDLE ? 0 : 1);
+            count(before.phase(), after.phase());
             boolean moved = before.phase() != after.phase() || !Objects.equals(before.path(), after.path());
             if (moved) {
                 LOGGER.log(
@@ -633,7 +681,7 @@ public final class PeerConnectionManager implements AutoCloseable {
         void close() {
             draining.values().removeIf(this::equals);
             slot.peers().remove(bits);
-            activeCount -= connection.state().phase() == PathPhase.IDLE ? 0 : 1;
+            count(connection.state().phase(), PathPhase.IDLE);
             connection.discardHeld();
             timer.cancel();
             proxy.close();

@@ -27,12 +27,16 @@ import org.jspecify.annotations.Nullable;
  * attention. A full pass runs after a change that other peers depend on, or when the system reports an external change.
  *
  * <p>A resync runs every {@link ReconcileScheduler#RESYNC_INTERVAL} regardless. It is a full pass if there is traffic, a
- * connection or a changed setting. An idle node only reads its counters, and runs a full pass every half hour.
+ * connection or a changed setting. An idle node only reads its counters, and runs a full pass every half hour. A busy
+ * node whose paths are stable skips most of them too.
  *
  * <p>Confined to the reconcile thread, except for {@link #requestFullPass}. Times are monotonic nanoseconds.
  */
 final class ChangedPeerTracker {
     private static final Duration MAX_FULL_PASS_INTERVAL = Duration.ofMinutes(30);
+
+    /** Short enough to notice an overdue handshake before its session expires. */
+    private static final Duration SAMPLED_FULL_PASS_INTERVAL = Duration.ofSeconds(25);
 
     private final AtomicBoolean fullPassRequested = new AtomicBoolean();
     private final Supplier<Optional<ActivityCounters>> counterSource;
@@ -44,6 +48,17 @@ final class ChangedPeerTracker {
 
     private long lastFullPassNanos;
     private long lastResyncNanos;
+    private boolean changedSinceFullPass;
+
+    /** What the connections need of a resync. */
+    enum Activity {
+        /** Nothing; see {@link PathCoordinator#isIdle}. */
+        IDLE,
+        /** A read of every peer's entry. */
+        ACTIVE,
+        /** Little, because traffic samples reveal which of them need attention; see {@link PathCoordinator#isBusy}. */
+        SAMPLED
+    }
 
     /** A sample of the counters that reveal whether this node is idle. They cover packets and the host's resolver. */
     record ActivityCounters(InterfaceCounters packets, long resolverVersion) {}
@@ -79,20 +94,28 @@ final class ChangedPeerTracker {
      * #markConverged} is called first.
      *
      * @param unsettled the peers whose paths need attention
-     * @param pathsIdle see {@link PathCoordinator#isIdle}
      */
-    @Nullable PeerSubset next(Netmap current, Member self, Set<NodeId> unsettled, boolean pathsIdle, long now) {
+    @Nullable PeerSubset next(Netmap current, Member self, Set<NodeId> unsettled, Activity activity, long now) {
         Netmap before = converged;
         converged = null;
         boolean resync = untilResync(now).isZero();
-        boolean fullPass = fullPassRequested.getAndSet(false) || (resync && !(pathsIdle && isIdle(now)));
+        boolean fullPass = fullPassRequested.getAndSet(false) || (resync && needsFullResync(activity, now));
         PeerSubset subset = fullPass || before == null ? null : subset(before, current, self, new HashSet<>(unsettled));
         if (subset == null) {
             lastFullPassNanos = now;
             baseline = counterSource.get();
         }
         lastResyncNanos = resync || subset == null ? now : lastResyncNanos;
+        changedSinceFullPass = subset != null && (changedSinceFullPass || !subset.idle());
         return subset;
+    }
+
+    private boolean needsFullResync(Activity activity, long now) {
+        return switch (activity) {
+            case IDLE -> !isIdle(now);
+            case ACTIVE -> true;
+            case SAMPLED -> changedSinceFullPass || now - lastFullPassNanos >= SAMPLED_FULL_PASS_INTERVAL.toNanos();
+        };
     }
 
     private boolean isIdle(long now) {

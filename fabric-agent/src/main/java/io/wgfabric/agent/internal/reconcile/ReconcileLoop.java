@@ -274,8 +274,8 @@ public final class ReconcileLoop {
 
     private Duration runPass(Netmap netmap, Member self) throws IOException {
         paths.sampleTraffic(tunnel);
-        boolean idle = paths.isIdle() && reportedIdle && partialFailure() == null;
-        PeerSubset subset = scope.next(netmap, self, paths.takeUnsettled(netmap), idle, clock.nanoTime());
+
+        PeerSubset subset = scope.next(netmap, self, paths.takeUnsettled(netmap), activity(), clock.nanoTime());
         if (subset != null && subset.idle()) {
             paths.reportRelayChange(clock.instant());
             // Another program may have rewritten the hosts file.
@@ -297,6 +297,15 @@ public final class ReconcileLoop {
         passFailure = null;
         boolean progressed = report(pass, plan);
         return scheduleNext(pass, desired, plan, progressed);
+    }
+
+    private ChangedPeerTracker.Activity activity() {
+        if (partialFailure() == null && paths.isBusy()) {
+            return ChangedPeerTracker.Activity.SAMPLED;
+        }
+        return partialFailure() == null && paths.isIdle() && reportedIdle
+                ? ChangedPeerTracker.Activity.IDLE
+                : ChangedPeerTracker.Activity.ACTIVE;
     }
 
     /** Reads the WireGuard state of the peers in the subset. Reads all peers if it is null, or during a key rotation. */
@@ -504,7 +513,7 @@ public final class ReconcileLoop {
         Netmap netmap = pass.netmap();
         boolean full = pass.isFull();
         ReconcileStatus before = reporter.status();
-        PathReport connections = paths.report(pass.now());
+        PathReport connections = paths.report(pass.now(), /* mayDefer= */ !full);
         PeerStats stats = full
                 ? PeerStats.of(netmap, pass.self(), paths.hub(), connections, pass.actual(), pass.now())
                 : before.stats();
@@ -583,7 +592,7 @@ public final class ReconcileLoop {
             LOGGER.log(Level.WARNING, "Idle tunnels stay down until the agent runs again: {0}", e.getMessage());
         }
         paths.suspend();
-        var unused = paths.report(clock.instant());
+        var unused = paths.report(clock.instant(), /* mayDefer= */ false);
     }
 
     /** Releases this loop's monitors and sockets at shutdown. The tunnels stay up. */

@@ -322,4 +322,17 @@ class PeerConnectionSimulationTest {
             assertEquals(List.of(expected, expected), List.of(tunnel.a.phase(), tunnel.b.phase()), "seed " + seed);
         }
     }
+
+    @Test
+    void busyNodesWakeWithOneCheckEach() {
+        SimulatedTunnel tunnel = tunnel(Network.OPEN, 1);
+        tunnel.samplesTraffic = true;
+        tunnel.directDelay = 1;
+        tunnel.a.send();
+        tunnel.run(60_000);
+        assertEquals(Set.of(1), tunnel.b.received.keySet());
+        assertEquals(PathPhase.IDLE, tunnel.a.phase());
+        // Two checks and their responses, after the round trip in which the agents exchange their nonces.
+        assertEquals(6, tunnel.a.sentChecks.size() + tunnel.b.sentChecks.size());
+    }
 }

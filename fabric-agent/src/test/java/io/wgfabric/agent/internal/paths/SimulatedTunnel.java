@@ -207,11 +207,10 @@ final class SimulatedTunnel {
         }
 
         private void poll() {
-            after(PathStateMachine.SAMPLE_INTERVAL_MILLIS, this::poll);
-            if (samplesTraffic) {
-                connection.onTrafficSample(new PeerTraffic(receivedBytes, sentBytes));
-            }
-            if (!hasSession && connection.state().isConnected()) {
+            after(1_000, this::poll);
+            boolean hasChanged =
+                    samplesTraffic && connection.onTrafficSample(new PeerTraffic(receivedBytes, sentBytes));
+            if (hasChanged || (!hasSession && connection.state().isConnected())) {
                 reconcile();
             }
         }
@@ -242,6 +241,16 @@ final class SimulatedTunnel {
         @Override
         public long checkIntervalMillis() {
             return 1_000;
+        }
+
+        @Override
+        public long backlogMillis() {
+            return 0;
+        }
+
+        @Override
+        public boolean samplesTraffic() {
+            return samplesTraffic;
         }
 
         @Override

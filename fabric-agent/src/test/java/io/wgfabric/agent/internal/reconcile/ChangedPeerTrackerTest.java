@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.agent.internal.reconcile.ChangedPeerTracker.Activity;
 import io.wgfabric.agent.internal.reconcile.ChangedPeerTracker.ActivityCounters;
 import io.wgfabric.agent.internal.reconcile.ChangedPeerTracker.PeerSubset;
 import io.wgfabric.agent.internal.system.ReconcileScheduler;
@@ -89,7 +90,7 @@ class ChangedPeerTrackerTest {
                 null,
                 null,
                 null);
-        PeerSubset subset = scope.next(netmap, self, Set.of(unstable), true, now);
+        PeerSubset subset = scope.next(netmap, self, Set.of(unstable), Activity.IDLE, now);
         scope.markConverged(netmap);
         return subset;
     }
@@ -205,8 +206,8 @@ class ChangedPeerTrackerTest {
         convergeWith(10);
         Netmap netmap = new Netmap(ClusterId.of(1), 1, new Revision(1), mtu, List.of(), members);
 
-        assertTrue(scope.next(netmap, self, Set.of(), true, now) != null);
-        assertNull(scope.next(netmap, self, Set.of(), true, now));
+        assertTrue(scope.next(netmap, self, Set.of(), Activity.IDLE, now) != null);
+        assertNull(scope.next(netmap, self, Set.of(), Activity.IDLE, now));
     }
 
     private void setCounters(long received, long sent, long bytes) {
@@ -227,7 +228,7 @@ class ChangedPeerTrackerTest {
 
     private @Nullable PeerSubset resync(Netmap netmap, boolean pathsIdle) {
         now += ReconcileScheduler.RESYNC_INTERVAL.toNanos();
-        PeerSubset subset = scope.next(netmap, self, Set.of(), pathsIdle, now);
+        PeerSubset subset = scope.next(netmap, self, Set.of(), pathsIdle ? Activity.IDLE : Activity.ACTIVE, now);
         scope.markConverged(netmap);
         return subset;
     }
@@ -265,7 +266,7 @@ class ChangedPeerTrackerTest {
         Netmap netmap = idleMeshOf(100);
 
         assertNull(resync(netmap, false));
-        assertTrue(Objects.requireNonNull(scope.next(netmap, self, Set.of(), false, now + SECOND))
+        assertTrue(Objects.requireNonNull(scope.next(netmap, self, Set.of(), Activity.ACTIVE, now + SECOND))
                 .idle());
     }
 }

@@ -9,6 +9,8 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import io.wgfabric.protocol.internal.system.SchedulingDelay;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
@@ -45,6 +47,18 @@ public final class UdpEventLoop implements Executor, AutoCloseable {
     /** Returns the time on a monotonic clock. */
     public static long nowMillis() {
         return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
+    }
+
+    /** Loads the native transport and opens a socket in advance, so that the first loop starts quickly. */
+    public static void warmUp() {
+        try (var loop = new UdpEventLoop("fabric-preload")) {
+            var unused = loop.netty()
+                    .submit(() -> UdpSocket.bind(
+                            loop,
+                            new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                            (socket, datagram, sender) -> {}))
+                    .awaitUninterruptibly();
+        }
     }
 
     boolean isNative() {

@@ -257,7 +257,7 @@ public final class NamespaceNetwork extends TestNetwork {
         addRoutes(host, host.address());
         DelayLine line = new DelayLine(wire, port.name(), "router").setDelay(delay, Duration.ZERO);
         host.sh("ip neigh flush dev eth0");
-        var unused = host.awaitPing(Address.parse(gateway(port, true)));
+        Await.until("the delay line of " + host, () -> host.reaches(Address.parse(gateway(port, true))));
         return line;
     }
 
