@@ -172,7 +172,7 @@ abstract class AgentCommand implements Callable<Integer> {
         @Override
         public Integer call() throws IOException, InterruptedException {
             logOptions.apply();
-            SchedulingDelay.PROCESS.recordStartup();
+            SchedulingDelay.PROCESS.sampleThread();
             NodeName nodeName = new NodeName(name == null ? DefaultNodeName.toNodeName("peer") : name);
             return userspaceOptions.isEnabled() ? joinInUserspace(nodeName) : joinWithInterface(nodeName);
         }
@@ -260,7 +260,7 @@ abstract class AgentCommand implements Callable<Integer> {
         @Override
         public Integer call() throws IOException, InterruptedException {
             logOptions.apply();
-            SchedulingDelay.PROCESS.recordStartup();
+            SchedulingDelay.PROCESS.sampleThread();
             LocalNodeStore store = nodeOptions.store();
             IdentityStore.Identity identity = store.identity();
             if (identity.runsInUserspace()) {

@@ -60,7 +60,7 @@ public final class WideAreaPair {
     /** Returns whether any of the next 20 data messages between the two nodes takes their uplinks. Requires traffic. */
     public boolean usesUplinks() {
         String counter =
-                "table inet %1$s; delete table inet %1$s; table inet %1$s { chain c { type filter hook %2$s priority 0; %3$s udp dport 51820 @th,64,8 4 @th,128,64 != 0xffffffffffffffff counter; }; }";
+                "table inet %1$s; delete table inet %1$s; table inet %1$s { chain c { type filter hook %2$s priority 0; %3$s meta l4proto udp @th,64,32 0x04000000 @th,128,64 != 0xffffffffffffffff counter; }; }";
         network.backbone()
                 .nft(counter.formatted(
                         "lab-uplink", "forward", "ip daddr { %s, %s }".formatted(a.address(), b.address())));

@@ -1,5 +1,6 @@
 package io.wgfabric.agent.internal.desired;
 
+import io.wgfabric.api.internal.state.MeshSettings;
 import io.wgfabric.agent.internal.firewall.ForwardingConfigurator;
 import io.wgfabric.agent.internal.keys.KeySelector;
 import io.wgfabric.agent.internal.keys.PresharedKeyCache;
@@ -133,6 +134,11 @@ public final class DesiredTunnelStateFactory {
                 psk.apply(InterfaceSlot.MAIN),
                 psk.apply(InterfaceSlot.SPARE),
                 !member.endpoints().isFixed(),
-                path.mtu());
+                path.mtu(), ipv6Mtu(self, path.mtu()));
     }
+
+/** The hosts for which a node forwards would ignore a Packet Too Big message below the minimum (RFC 8201 section 4). */
+private static int ipv6Mtu(Member self, int pathMtu) {
+ boolean forwards = self.isHub() || self.isGateway() || !self.subnetRoutes().isEmpty();
+ return forwards && pathMtu > 0 ? Math.max(pathMtu, MeshSettings.MIN_MTU) : pathMtu; }
 }

@@ -10,8 +10,11 @@ final class PathQualityMonitor {
     /** How long a handshake may be overdue on a direct path. WireGuard's next attempt, after 5 s, then takes a relay. */
     private static final long HANDSHAKE_TIMEOUT_MILLIS = 3_000;
 
-    private final PathMtuProber mtu = new PathMtuProber();
-    private @Nullable RoundTripComparator roundTrips;
+    /** The same for a session in use. Only its initiator renews it, and that end may send nothing for 10 s. */
+private static final long RENEWAL_TIMEOUT_MILLIS = 12_000;
+
+private final PathMtuProber mtu = new PathMtuProber();
+    private RoundTripComparator roundTrips = new RoundTripComparator(); private @Nullable NetworkPath selected;
     private long comparisonDueAt;
     private long handshakeOverdueSince = PathState.NEVER;
     private boolean isHandshakeStalled;
@@ -23,14 +26,19 @@ final class PathQualityMonitor {
 
     /** Starts to examine a path. Its MTU is remembered if it is the one that the connection used last. */
     void onSelected(NetworkPath path, long now) {
-        if (roundTrips == null || !roundTrips.selected().equals(path)) {
+        if (!path.equals(selected)) {
             mtu.restart();
         }
-        roundTrips = new RoundTripComparator(path);
+        selected = path;
         comparisonDueAt = now + RoundTripComparator.INTERVAL_MILLIS;
     }
 
-    /** Returns when the next probe or comparison is due. */
+    /** Forgets the round-trip times, which may no longer apply. */
+void resetRoundTrips() { roundTrips = new RoundTripComparator(); }
+
+boolean hasAnswered(NetworkPath path) { return roundTrips.hasAnswered(path); }
+
+/** Returns when the next probe or comparison is due. */
     long dueAt(boolean samplesTraffic) {
         return Math.min(probeDueAt(samplesTraffic), canImprove() ? comparisonDueAt : Long.MAX_VALUE);
     }
@@ -55,25 +63,24 @@ final class PathQualityMonitor {
             return false;
         }
         comparisonDueAt = now + RoundTripComparator.INTERVAL_MILLIS;
-        return true;
+        roundTrips.startRound(); return true;
     }
 
     private boolean canImprove() {
-        return roundTrips != null && roundTrips.canImprove();
+        return selected != null && roundTrips.canImprove(selected);
     }
 
     /** Records an answered check, and returns whether its path should replace the selected one. */
     boolean recordAnswer(NetworkPath path, long roundTripMillis) {
-        return roundTrips != null
-                && (roundTrips.record(path, roundTripMillis) || (!isUsable(roundTrips.selected()) && isUsable(path)));
+        roundTrips.record(path, roundTripMillis); return selected != null && (roundTrips.compete(path, roundTripMillis, selected) || (!isUsable(selected) && isUsable(path)));
     }
 
     /** @param isOverdue whether the tunnel is in use, but lacks a session or has failed to renew it */
-    void recordHandshake(boolean isOverdue, long now) {
+    void recordHandshake(boolean isOverdue, boolean hasSession, long now) {
         if (!isOverdue || handshakeOverdueSince == PathState.NEVER) {
             handshakeOverdueSince = isOverdue ? now : PathState.NEVER;
         }
-        isHandshakeStalled = isOverdue && now - handshakeOverdueSince >= HANDSHAKE_TIMEOUT_MILLIS;
+        isHandshakeStalled = isOverdue && now - handshakeOverdueSince >= (hasSession ? RENEWAL_TIMEOUT_MILLIS : HANDSHAKE_TIMEOUT_MILLIS);
     }
 
     /** Some firewalls drop only WireGuard's handshakes, which no check resembles. A relay hides them in its frames. */

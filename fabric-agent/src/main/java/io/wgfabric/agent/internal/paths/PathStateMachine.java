@@ -100,7 +100,11 @@ final class PathStateMachine {
             return idle ? wake(state) : new Transition(state.withTrafficAt(now));
         }
         if (event instanceof PathEvent.HandshakeStarted) {
-            return idle ? wake(state) : checkNow(state.withTrafficAt(now));
+            if (state.phase() == PathPhase.CONNECTING && state.checks().unanswered() == 1) {
+ // The first round is still under way, so the relays are not in question yet.
+ return new Transition(state.withTrafficAt(now), Action.DISCOVER_DIRECT);
+}
+return idle ? wake(state) : checkNow(state.withTrafficAt(now));
         }
         if (event instanceof PathEvent.CheckDue) {
             return idle ? new Transition(state) : retry(state);

@@ -173,7 +173,10 @@ final class PeerConnection {
         return quality.mtu().reducedMtu();
     }
 
-    /** Returns the configuration. Thread-safe. */
+    /** Returns whether the peer has proven since the connection woke that it is at the end of a path. */
+boolean hasAnswered(NetworkPath path) { return quality.hasAnswered(path); }
+
+/** Returns the configuration. Thread-safe. */
     Config config() {
         return config;
     }
@@ -220,8 +223,7 @@ final class PeerConnection {
             handle(new PathEvent.CountersRead(traffic, received > 0, endpoint));
         }
         quality.recordHandshake(
-                state.isConnected() && entry != null && entry.needsHandshake(time) && !isOverloaded(),
-                environment.nowMillis());
+                state.isConnected() && entry != null && entry.needsHandshake(time) && !isOverloaded(), isLive, environment.nowMillis());
         if (state.path() != null && !quality.isUsable(state.path())) {
             relayedPaths().forEach(this::measure);
         }
@@ -307,9 +309,8 @@ final class PeerConnection {
     private long checkDueAt() {
         PathState.Checks checks = state.checks();
         if (state.phase() == PathPhase.CONNECTING) {
-            // Waiting does not help with a peer that only a relay can ask to open its NAT.
-            return checks.dueAt()
-                    + (config.fallback() == null && checks.unanswered() == 1 ? 0 : environment.backlogMillis());
+            // One round waits for the backlog. If only a relay can ask the peer to open its NAT, that comes first.
+            int delayedRound = config.fallback() == null ? 2 : 1; return checks.dueAt() + (checks.unanswered() == delayedRound ? environment.backlogMillis() : 0);
         }
         boolean isProven = state.phase() == PathPhase.DIRECT && checks.unanswered() == 0 && !sendsOneWay;
         return isProven && environment.samplesTraffic() ? Long.MAX_VALUE : checks.dueAt();
@@ -431,7 +432,7 @@ final class PeerConnection {
     private void onAnswer(NetworkPath path, long roundTripMillis) {
         isUrgent = false;
         boolean works = state.isConnected() && !state.isSuspect();
-        if (works && quality.recordAnswer(path, roundTripMillis)) {
+        boolean isBetter = quality.recordAnswer(path, roundTripMillis); if (works && isBetter) {
             handle(new PathEvent.BetterPathAnswered(path, roundTripMillis));
         } else if (!works || path.equals(state.path()) || quality.isUsable(path)) {
             handle(new PathEvent.CheckAnswered(path, roundTripMillis));
@@ -456,7 +457,7 @@ final class PeerConnection {
             releaseHeld();
         }
         if (state.phase() == PathPhase.IDLE) {
-            pendingChecks.clear();
+            pendingChecks.clear(); quality.resetRoundTrips();
             repeatedOn = null;
             peerOverloaded = false;
         } else if (state.isConnected() && !(before.isConnected() && Objects.equals(before.path(), state.path()))) {

@@ -76,6 +76,9 @@ public final class PeerConnectionManager implements AutoCloseable {
 
     private static final long MAX_BACKLOG_MILLIS = 2_000;
 
+/** How often a node that sets up many connections checks whether it is starved of CPU. */
+private static final long LOAD_SAMPLE_MILLIS = 250;
+
     // One sample of all peers' counters costs about as much as this many checks, plus one for each group of peers.
     private static final int CHECKS_PER_SAMPLE = 6;
     private static final int SAMPLED_PEERS_PER_CHECK = 20;
@@ -135,7 +138,7 @@ public final class PeerConnectionManager implements AutoCloseable {
     private int proxyPort;
     private int interfaceMtu = Netmap.DEFAULT_MTU;
     private int activeCount;
-    private int connectingCount;
+    private int connectingCount; private long loadSampledAt = PathState.NEVER;
     private volatile boolean isBusy;
     private boolean isBehindNat;
 
@@ -266,7 +269,9 @@ public final class PeerConnectionManager implements AutoCloseable {
     private void count(PathPhase before, PathPhase after) {
         activeCount += (after == PathPhase.IDLE ? 0 : 1) - (before == PathPhase.IDLE ? 0 : 1);
         connectingCount += (after == PathPhase.CONNECTING ? 1 : 0) - (before == PathPhase.CONNECTING ? 1 : 0);
-        boolean wasBusy = isBusy;
+        if (before != after && connectingCount >= CHECKS_PER_SAMPLE && UdpEventLoop.nowMillis() - loadSampledAt >= LOAD_SAMPLE_MILLIS) {
+ loadSampledAt = UdpEventLoop.nowMillis(); SchedulingDelay.PROCESS.sampleThread(); }
+boolean wasBusy = isBusy;
         isBusy = activeCount
                 >= CHECKS_PER_SAMPLE + slot(InterfaceSlot.MAIN).peers().size() / SAMPLED_PEERS_PER_CHECK;
         if (wasBusy && !isBusy) {
@@ -567,7 +572,7 @@ public final class PeerConnectionManager implements AutoCloseable {
 
         @Override
         public long backlogMillis() {
-            return Math.min(Math.max(0, connectingCount - 1) * BACKLOG_MILLIS_PER_CONNECTION, MAX_BACKLOG_MILLIS);
+            long backlog = Math.min(Math.max(0, connectingCount - 1) * BACKLOG_MILLIS_PER_CONNECTION, MAX_BACKLOG_MILLIS); return SchedulingDelay.PROCESS.extend(backlog);
         }
 
         @Override
@@ -650,7 +655,7 @@ public final class PeerConnectionManager implements AutoCloseable {
                     && after.phase() != PathPhase.UNREACHABLE) {
                 relays.verify();
             }
-            if (event instanceof PathEvent.BetterPathAnswered && before.path() instanceof NetworkPath.Direct old) {
+            if (event instanceof PathEvent.BetterPathAnswered && before.path() instanceof NetworkPath.Direct old && connection.hasAnswered(old)) {
                 drain(old.endpoint());
             }
             // A check on an idle connection suggests traffic that bypasses the agent.

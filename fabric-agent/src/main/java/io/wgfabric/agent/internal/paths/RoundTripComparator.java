@@ -1,5 +1,7 @@
 package io.wgfabric.agent.internal.paths;
 
+import java.util.Map;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Set;
 
@@ -7,7 +9,8 @@ import java.util.Set;
  * Decides whether another path is clearly faster than the selected one. Only paths of one kind compete, because a direct
  * path is always preferred to a relay.
  *
- * <p>The selected path counts with the lowest round-trip time that it has had. The tunnel's own traffic fills the queues
+ * <p>The selected path counts with the lowest round-trip time that it has had, even before it was selected.
+ * The tunnel's own traffic fills the queues
  * of whichever path it takes, so current times would make two similar paths alternate. Performs no I/O; not thread-safe.
  */
 final class RoundTripComparator {
@@ -17,40 +20,33 @@ final class RoundTripComparator {
     /** The time that a path must save, in addition to a quarter of the round trip. */
     private static final long MIN_GAIN_MILLIS = 5;
 
-    private final NetworkPath selected;
+/** Bounds the history of a peer that answers from ever new endpoints. */
+private static final int MAX_PATHS = 64;
 
-    /** The paths that were faster when they last answered. */
-    private final Set<NetworkPath> ahead = new HashSet<>();
+private final Map<NetworkPath, Long> lowestMillis = new HashMap<>();
 
-    private long lowestMillis = Integer.MAX_VALUE;
-    private long samples;
+// The paths that were faster than the selected one in the current round of measurements, and in the one before.
+private Set<NetworkPath> ahead = new HashSet<>();
+private Set<NetworkPath> aheadBefore = Set.of();
 
-    RoundTripComparator(NetworkPath selected) {
-        this.selected = selected;
-    }
+void startRound() { aheadBefore = ahead; ahead = new HashSet<>(); }
 
-    NetworkPath selected() {
-        return selected;
-    }
+boolean hasAnswered(NetworkPath path) { return lowestMillis.containsKey(path); }
 
-    /** Returns false if the selected path is too fast for any other to replace it. */
-    boolean canImprove() {
-        return isFaster(0);
-    }
+/** Returns false if a path is too fast for any other to replace it. */
+boolean canImprove(NetworkPath selected) { return !hasAnswered(selected) || isFaster(0, selected); }
 
-    /** Records a round-trip time. Returns whether its path was faster twice in a row, and should be selected. */
-    boolean record(NetworkPath path, long roundTripMillis) {
-        if (path.equals(selected)) {
-            lowestMillis = Math.min(lowestMillis, roundTripMillis);
-            samples++;
-        } else if (path.getClass() == selected.getClass() && samples > 1 && isFaster(roundTripMillis)) {
-            return !ahead.add(path);
-        }
-        ahead.remove(path);
-        return false;
-    }
+void record(NetworkPath path, long roundTripMillis) {
+ if (lowestMillis.size() == MAX_PATHS) { lowestMillis.clear(); }
+ lowestMillis.merge(path, roundTripMillis, Math::min);
+}
 
-    private boolean isFaster(long roundTripMillis) {
-        return roundTripMillis + MIN_GAIN_MILLIS < lowestMillis * 3 / 4;
-    }
+/** Enters a measurement into the current round. Returns whether its path has now won two rounds in a row. */
+boolean compete(NetworkPath path, long roundTripMillis, NetworkPath selected) {
+ if (path.getClass() != selected.getClass() || !isFaster(roundTripMillis, selected)) { return false; }
+ ahead.add(path);
+ return aheadBefore.contains(path);
+}
+
+private boolean isFaster(long roundTripMillis, NetworkPath selected) { return roundTripMillis + MIN_GAIN_MILLIS < lowestMillis.getOrDefault(selected, 0L) * 3 / 4; }
 }

@@ -36,7 +36,7 @@ final class ChangedPeerTracker {
     private static final Duration MAX_FULL_PASS_INTERVAL = Duration.ofMinutes(30);
 
     /** Short enough to notice an overdue handshake before its session expires. */
-    private static final Duration SAMPLED_FULL_PASS_INTERVAL = Duration.ofSeconds(25);
+    private static final Duration SAMPLED_FULL_PASS_INTERVAL = Duration.ofSeconds(20);
 
     private final AtomicBoolean fullPassRequested = new AtomicBoolean();
     private final Supplier<Optional<ActivityCounters>> counterSource;

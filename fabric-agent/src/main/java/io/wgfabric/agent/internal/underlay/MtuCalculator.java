@@ -1,5 +1,6 @@
 package io.wgfabric.agent.internal.underlay;
 
+import io.wgfabric.api.internal.state.MeshSettings;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.NodeEndpoints;
 import java.net.NetworkInterface;
@@ -10,8 +11,6 @@ public final class MtuCalculator {
     /** The per-packet overhead of WireGuard over IPv6, in bytes: 40 for IPv6, 8 for UDP and 32 for WireGuard. */
     private static final int OVERHEAD = 80;
 
-    /** The minimum IPv6 link MTU (RFC 8200 section 5). */
-    private static final int MIN_MTU = 1280;
 
     private MtuCalculator() {}
 
@@ -36,6 +35,6 @@ public final class MtuCalculator {
     }
 
     static int clamp(int mtu, int link) {
-        return Math.max(MIN_MTU, Math.min(mtu, link - OVERHEAD));
+        return Math.max(MeshSettings.MIN_MTU, Math.min(mtu, link - OVERHEAD));
     }
 }

@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * @param sparePsk the pair's PSK on the spare interface, with the same conventions
  * @param onDemand whether the agent selects the endpoints, which then replace even those that WireGuard has learned.
  *     False for devices and plain WireGuard nodes
- * @param mtu the MTU of the routes to the allowed IPs, or 0 for that of the interface
+ * @param mtu the MTU of the IPv4 routes to the allowed IPs, or 0 for that of the interface
+ * @param ipv6Mtu the same for IPv6
  */
 public record DesiredPeer(
         String nodeId,
@@ -38,7 +39,7 @@ public record DesiredPeer(
         @Nullable PresharedKey mainPsk,
         @Nullable PresharedKey sparePsk,
         boolean onDemand,
-        int mtu) {
+        int mtu, int ipv6Mtu) {
 
     public DesiredPeer {
         allowedIps = Collections.unmodifiableSet(new TreeSet<>(allowedIps));
@@ -69,7 +70,7 @@ public record DesiredPeer(
                 mainPsk,
                 sparePsk,
                 onDemand,
-                mtu);
+                mtu, ipv6Mtu);
     }
 
     @Nullable PresharedKey psk(int slotIndex) {

@@ -1,5 +1,6 @@
 package io.wgfabric.agent.internal.wireguard;
 
+import io.wgfabric.api.internal.state.MeshSettings;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
@@ -28,14 +29,13 @@ public record DesiredWireGuardState(
     /** The default interface MTU: Ethernet's 1500 bytes minus the 80-byte overhead of WireGuard over IPv6. */
     public static final int DEFAULT_MTU = 1420;
 
-    private static final int MIN_MTU = 1280;
     private static final int MAX_MTU = 65_535;
 
     public DesiredWireGuardState {
         addresses = List.copyOf(addresses);
         pools = List.copyOf(pools);
         peers = List.copyOf(peers);
-        if (mtu < MIN_MTU || mtu > MAX_MTU) {
+        if (mtu < MeshSettings.MIN_MTU || mtu > MAX_MTU) {
             throw new IllegalArgumentException("MTU must be between 1280 and 65535 bytes, got " + mtu);
         }
         long v4 = addresses.stream().filter(Address::isV4).count();

@@ -143,7 +143,7 @@ public final class Reconciler {
             if (peer.mtu() > 0 && peer.mtu() < desired.mtu()) {
                 peer.allowedIps()
                         .forEach(prefix ->
-                                routes.put(prefix, new IpRoute(prefix, desired.sourceFor(prefix), peer.mtu())));
+                                routes.put(prefix, new IpRoute(prefix, desired.sourceFor(prefix), prefix.isV4() ? peer.mtu() : peer.ipv6Mtu())));
             }
         }
         routes.values().removeIf(route -> route.source() == null);

@@ -352,7 +352,7 @@ public final class WireGuardTestbed implements AutoCloseable {
                     psk,
                     psk,
                     false,
-                    0);
+                    0, 0);
         }
 
         /** Returns the processes in this namespace whose command line contains the given text. */

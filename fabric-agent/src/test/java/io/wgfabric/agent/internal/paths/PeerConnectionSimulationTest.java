@@ -1,5 +1,6 @@
 package io.wgfabric.agent.internal.paths;
 
+import java.time.Duration;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -335,4 +336,17 @@ class PeerConnectionSimulationTest {
         // Two checks and their responses, after the round trip in which the agents exchange their nonces.
         assertEquals(6, tunnel.a.sentChecks.size() + tunnel.b.sentChecks.size());
     }
+
+@Test void usesRelayUntilAnOverdueSessionIsRenewed() {
+ SimulatedTunnel tunnel = tunnel(Network.OPEN, 1);
+ tunnel.sessionAge = Duration.ofSeconds(150);
+ stream(tunnel, 200, 11_000);
+ assertEquals(PathPhase.DIRECT, tunnel.a.phase());
+ stream(tunnel, 200, 12_000);
+ assertEquals(List.of(PathPhase.RELAYED, PathPhase.RELAYED), List.of(tunnel.a.phase(), tunnel.b.phase()));
+ tunnel.sessionAge = Duration.ZERO;
+ stream(tunnel, 200, 17_000);
+ assertEquals(PathPhase.DIRECT, tunnel.a.phase());
+ assertEquals(200, tunnel.b.received.size());
+}
 }

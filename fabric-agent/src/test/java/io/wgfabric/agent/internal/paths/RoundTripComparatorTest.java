@@ -11,13 +11,13 @@ class RoundTripComparatorTest {
     private static final NetworkPath UPLINK = new NetworkPath.Direct(Endpoint.parse("192.0.2.2:51820"));
     private static final NetworkPath LAN = new NetworkPath.Direct(Endpoint.parse("10.0.0.2:51820"));
 
-    private final RoundTripComparator comparator = new RoundTripComparator(UPLINK);
+    private final RoundTripComparator comparator = new RoundTripComparator();
 
     /** Returns whether the last of the samples selects the path. */
     private boolean record(NetworkPath path, long... roundTrips) {
         boolean selects = false;
         for (long roundTrip : roundTrips) {
-            selects = comparator.record(path, roundTrip);
+            comparator.startRound(); comparator.record(path, roundTrip); selects = comparator.compete(path, roundTrip, UPLINK);
         }
         return selects;
     }
@@ -40,4 +40,6 @@ class RoundTripComparatorTest {
         assertFalse(record(UPLINK, 88, 88));
         assertFalse(record(new NetworkPath.Relayed(NodeId.of(9)), 2, 2));
     }
+
+@Test void lostCheckEndsAWinningStreak() { assertFalse(record(UPLINK, 88)); assertFalse(record(LAN, 2)); comparator.startRound(); assertFalse(record(LAN, 2)); }
 }

@@ -1,5 +1,6 @@
 package io.wgfabric.agent.internal.paths;
 
+import java.time.Duration;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
@@ -49,6 +50,9 @@ final class SimulatedTunnel {
     long directDelay = 10;
     long relayDelay = 30;
     boolean relayWorks = true;
+
+/** The age that WireGuard reports for its sessions. */
+Duration sessionAge = Duration.ZERO;
 
     /** The packets that the direct path drops. */
     Predicate<ByteBuf> directFilter = packet -> false;
@@ -226,7 +230,7 @@ final class SimulatedTunnel {
                 Endpoint current = sendsToProxy ? Endpoint.parse("127.81.0.1:61000") : peerEndpoint;
                 connection.observe(
                         new ObservedPeerState(
-                                Set.of(), current, 0, hasSession ? Instant.EPOCH : null, receivedBytes, sentBytes),
+                                Set.of(), current, 0, hasSession ? Instant.EPOCH.minus(sessionAge) : null, receivedBytes, sentBytes),
                         Instant.EPOCH);
                 boolean direct = connection.state().path() instanceof NetworkPath.Direct;
                 sendsToProxy = !direct || (!hasSession && sendsToProxy);

@@ -296,7 +296,7 @@ class ReconcilerTest {
 
     private static DesiredPeer withPsks(int slot, @Nullable PresharedKey main, @Nullable PresharedKey spare) {
         return new DesiredPeer(
-                "b", PEER_IPS, PEER_MAIN, PEER_SPARE, slot, ENDPOINT_A, ENDPOINT_B, 25, main, spare, false, 0);
+                "b", PEER_IPS, PEER_MAIN, PEER_SPARE, slot, ENDPOINT_A, ENDPOINT_B, 25, main, spare, false, 0, 0);
     }
 
     @Test

@@ -24,9 +24,9 @@ class SchedulingDelayTest {
 
     @Test
     void extendsTimeoutsFromTheStartIfTheMainThreadHadToWait() {
-        delay.recordStartup(100, 250);
+        delay.recordThreadTimes(100, 250);
         assertEquals(1_000, timeoutAfter());
-        delay.recordStartup(100, 600);
+        delay.recordThreadTimes(100, 600);
         assertEquals(6_000, timeoutAfter(0, 0, 0, 0));
         assertEquals(1_000, timeoutAfter(0));
     }
@@ -38,7 +38,7 @@ class SchedulingDelayTest {
         List<Level> levels = new ArrayList<>();
         logger.setFilter(entry -> Thread.currentThread().equals(testThread) && levels.add(entry.getLevel()));
         try {
-            delay.recordStartup(100, 600);
+            delay.recordThreadTimes(100, 600);
             assertEquals(List.of(), levels);
             assertEquals(6_000, timeoutAfter(60, 60));
             assertEquals(List.of(Level.INFO), levels);
