@@ -136,6 +136,8 @@ func (n *network) bindUDP(port uint16) (*gonet.UDPConn, error) {
 		return nil, toError(err)
 	}
 	endpoint.SocketOptions().SetReceiveBufferSize(udpBufferBytes, true)
+	// The fragments of all datagrams would otherwise share one ID (findings/gvisor-udp-fragments-share-an-id.sh).
+	endpoint.SetSockOptInt(tcpip.MTUDiscoverOption, int(tcpip.PMTUDiscoveryDont))
 	if err := endpoint.Bind(tcpip.FullAddress{Port: port}); err != nil {
 		endpoint.Close()
 		return nil, toError(err)

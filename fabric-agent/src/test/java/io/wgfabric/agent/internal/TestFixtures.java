@@ -113,7 +113,8 @@ public final class TestFixtures {
                 PresharedKey.NONE,
                 PresharedKey.NONE,
                 false,
-                0, 0);
+                0,
+                0);
     }
 
     /** Returns the paths of a node whose pairs all have traffic, for which the keepalive stands in. */

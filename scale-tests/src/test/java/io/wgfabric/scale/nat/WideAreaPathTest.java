@@ -32,7 +32,8 @@ final class WideAreaPathTest extends NamespaceTestBase {
     private static final Duration PING_INTERVAL = Duration.ofMillis(50);
 
     private final NodeDriver nearManager = cluster.managers().get(0);
-    private final NodeDriver a = addPeer("a"); private final DelayLine uplink = network.addDelay(a.host(), UPLINK_DELAY.multipliedBy(2));
+    private final NodeDriver a = addPeer("a");
+    private final DelayLine uplink = network.addDelay(a.host(), UPLINK_DELAY.multipliedBy(2));
     private final NodeDriver b = addPeer("b");
     private final WideAreaPair pair = new WideAreaPair(network, a, b);
 
@@ -74,22 +75,30 @@ final class WideAreaPathTest extends NamespaceTestBase {
     @Order(3)
     void fitsPacketsToThePath() {
         NamespaceTestHost server = network.addBehind(b.host(), "server", "10.50.0.2");
-        
+
         var unused = server.spawn(Map.of(), server.logFile(), List.of("iperf3", "-s"));
         try (ContinuousPing pings = startDirectPings()) {
             uplink.setMtu(1_400);
             awaitMtu("direct path narrows to 1,400", 1_328);
             pair.assertLargePacketsPass();
-            
 
             uplink.setMtu(1_280);
             network.backbone().nft(BLOCK_DIRECT_PATHS);
-            awaitMtu("failover to a relayed path of 1,280", 1_200); pair.assertLargePacketsPass();
+            awaitMtu("failover to a relayed path of 1,280", 1_200);
+            pair.assertLargePacketsPass();
 
-advertiseAndApprove(b, "10.50.0.0/24");
-await("the subnet route", () -> a.reaches(server.address()));
-a.runChecked("timeout", "30", "iperf3", "-R", "-n", "200K", "-c", server.address().toString());
-pair.assertLargePacketsPass(a.v4(), server, server.address());
+            advertiseAndApprove(b, "10.50.0.0/24");
+            await("the subnet route", () -> a.reaches(server.address()));
+            a.runChecked(
+                    "timeout",
+                    "30",
+                    "iperf3",
+                    "-R",
+                    "-n",
+                    "200K",
+                    "-c",
+                    server.address().toString());
+            pair.assertLargePacketsPass(a.v4(), server, server.address());
 
             repairNetwork();
             await(
@@ -151,11 +160,12 @@ pair.assertLargePacketsPass(a.v4(), server, server.address());
     @Order(6)
     void wakesNodeWhoseNatHasForgottenTheRelays() {
         NamespaceTestHost router = addHost("router");
-        
+
         var unusedNat = NatRouter.enable(router, NatRouter.Mapping.INDEPENDENT, 51_820);
         router.sh("cd /proc/sys/net/netfilter; echo 20 | tee nf_conntrack_udp_timeout nf_conntrack_udp_timeout_stream");
         NodeDriver c = cluster.addPeer(network.addBehind(router, "c", "10.1.0.2"));
-        var unusedLine = network.addDelay(router, UPLINK_DELAY); awaitNatDetected(c);
+        var unusedLine = network.addDelay(router, UPLINK_DELAY);
+        awaitNatDetected(c);
         router.nft("table inet lab-udp { chain c { type filter hook forward priority 0; udp dport 7443 counter; }; }");
         await("the mappings to expire", () -> {
             long before = router.countedPackets("lab-udp");

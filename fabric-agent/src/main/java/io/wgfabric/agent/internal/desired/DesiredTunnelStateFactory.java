@@ -1,6 +1,5 @@
 package io.wgfabric.agent.internal.desired;
 
-import io.wgfabric.api.internal.state.MeshSettings;
 import io.wgfabric.agent.internal.firewall.ForwardingConfigurator;
 import io.wgfabric.agent.internal.keys.KeySelector;
 import io.wgfabric.agent.internal.keys.PresharedKeyCache;
@@ -12,6 +11,7 @@ import io.wgfabric.agent.internal.wireguard.InterfaceKeyAndPort;
 import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.state.KeyRotation;
+import io.wgfabric.api.internal.state.MeshSettings;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.protocol.internal.crypto.PresharedKey;
@@ -134,11 +134,14 @@ public final class DesiredTunnelStateFactory {
                 psk.apply(InterfaceSlot.MAIN),
                 psk.apply(InterfaceSlot.SPARE),
                 !member.endpoints().isFixed(),
-                path.mtu(), ipv6Mtu(self, path.mtu()));
+                path.mtu(),
+                ipv6Mtu(self, path.mtu()));
     }
 
-/** The hosts for which a node forwards would ignore a Packet Too Big message below the minimum (RFC 8201 section 4). */
-private static int ipv6Mtu(Member self, int pathMtu) {
- boolean forwards = self.isHub() || self.isGateway() || !self.subnetRoutes().isEmpty();
- return forwards && pathMtu > 0 ? Math.max(pathMtu, MeshSettings.MIN_MTU) : pathMtu; }
+    /** The hosts for which a node forwards would ignore a Packet Too Big message below the minimum (RFC 8201 section 4). */
+    private static int ipv6Mtu(Member self, int pathMtu) {
+        boolean forwards =
+                self.isHub() || self.isGateway() || !self.subnetRoutes().isEmpty();
+        return forwards && pathMtu > 0 ? Math.max(pathMtu, MeshSettings.MIN_MTU) : pathMtu;
+    }
 }

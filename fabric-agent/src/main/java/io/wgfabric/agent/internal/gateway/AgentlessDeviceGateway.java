@@ -303,7 +303,8 @@ public final class AgentlessDeviceGateway {
                 psk == null ? PresharedKey.NONE : PresharedKey.of(psk.toArray()),
                 null,
                 false,
-                0, 0);
+                0,
+                0);
     }
 
     private static PrivateKey privateKey(GatewayKeys keys) {

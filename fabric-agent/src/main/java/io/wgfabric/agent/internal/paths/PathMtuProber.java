@@ -87,9 +87,13 @@ final class PathMtuProber {
     /** Records that a probe on the current path was answered. */
     void onAnswer(int size, long now) {
         if (size >= interfaceMtu) {
-            reduced = 0; largestAnswered = size; finish(now); } else if (size > largestAnswered && !isSearching()) {
-// The search has not waited long enough.
-restart(); } else if (size > largestAnswered) {
+            reduced = 0;
+            largestAnswered = size;
+            finish(now);
+        } else if (size > largestAnswered && !isSearching()) {
+            // The search has not waited long enough.
+            restart();
+        } else if (size > largestAnswered) {
             largestAnswered = size;
             roundsWithoutProgress = 0;
         }

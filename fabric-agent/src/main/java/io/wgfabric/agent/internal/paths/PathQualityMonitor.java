@@ -11,10 +11,11 @@ final class PathQualityMonitor {
     private static final long HANDSHAKE_TIMEOUT_MILLIS = 3_000;
 
     /** The same for a session in use. Only its initiator renews it, and that end may send nothing for 10 s. */
-private static final long RENEWAL_TIMEOUT_MILLIS = 12_000;
+    private static final long RENEWAL_TIMEOUT_MILLIS = 12_000;
 
-private final PathMtuProber mtu = new PathMtuProber();
-    private RoundTripComparator roundTrips = new RoundTripComparator(); private @Nullable NetworkPath selected;
+    private final PathMtuProber mtu = new PathMtuProber();
+    private RoundTripComparator roundTrips = new RoundTripComparator();
+    private @Nullable NetworkPath selected;
     private long comparisonDueAt;
     private long handshakeOverdueSince = PathState.NEVER;
     private boolean isHandshakeStalled;
@@ -34,11 +35,15 @@ private final PathMtuProber mtu = new PathMtuProber();
     }
 
     /** Forgets the round-trip times, which may no longer apply. */
-void resetRoundTrips() { roundTrips = new RoundTripComparator(); }
+    void resetRoundTrips() {
+        roundTrips = new RoundTripComparator();
+    }
 
-boolean hasAnswered(NetworkPath path) { return roundTrips.hasAnswered(path); }
+    boolean hasAnswered(NetworkPath path) {
+        return roundTrips.hasAnswered(path);
+    }
 
-/** Returns when the next probe or comparison is due. */
+    /** Returns when the next probe or comparison is due. */
     long dueAt(boolean samplesTraffic) {
         return Math.min(probeDueAt(samplesTraffic), canImprove() ? comparisonDueAt : Long.MAX_VALUE);
     }
@@ -63,7 +68,8 @@ boolean hasAnswered(NetworkPath path) { return roundTrips.hasAnswered(path); }
             return false;
         }
         comparisonDueAt = now + RoundTripComparator.INTERVAL_MILLIS;
-        roundTrips.startRound(); return true;
+        roundTrips.startRound();
+        return true;
     }
 
     private boolean canImprove() {
@@ -72,7 +78,9 @@ boolean hasAnswered(NetworkPath path) { return roundTrips.hasAnswered(path); }
 
     /** Records an answered check, and returns whether its path should replace the selected one. */
     boolean recordAnswer(NetworkPath path, long roundTripMillis) {
-        roundTrips.record(path, roundTripMillis); return selected != null && (roundTrips.compete(path, roundTripMillis, selected) || (!isUsable(selected) && isUsable(path)));
+        roundTrips.record(path, roundTripMillis);
+        return selected != null
+                && (roundTrips.compete(path, roundTripMillis, selected) || (!isUsable(selected) && isUsable(path)));
     }
 
     /** @param isOverdue whether the tunnel is in use, but lacks a session or has failed to renew it */
@@ -80,7 +88,8 @@ boolean hasAnswered(NetworkPath path) { return roundTrips.hasAnswered(path); }
         if (!isOverdue || handshakeOverdueSince == PathState.NEVER) {
             handshakeOverdueSince = isOverdue ? now : PathState.NEVER;
         }
-        isHandshakeStalled = isOverdue && now - handshakeOverdueSince >= (hasSession ? RENEWAL_TIMEOUT_MILLIS : HANDSHAKE_TIMEOUT_MILLIS);
+        isHandshakeStalled = isOverdue
+                && now - handshakeOverdueSince >= (hasSession ? RENEWAL_TIMEOUT_MILLIS : HANDSHAKE_TIMEOUT_MILLIS);
     }
 
     /** Some firewalls drop only WireGuard's handshakes, which no check resembles. A relay hides them in its frames. */

@@ -101,10 +101,10 @@ final class PathStateMachine {
         }
         if (event instanceof PathEvent.HandshakeStarted) {
             if (state.phase() == PathPhase.CONNECTING && state.checks().unanswered() == 1) {
- // The first round is still under way, so the relays are not in question yet.
- return new Transition(state.withTrafficAt(now), Action.DISCOVER_DIRECT);
-}
-return idle ? wake(state) : checkNow(state.withTrafficAt(now));
+                // The first round is still under way, so the relays are not in question yet.
+                return new Transition(state.withTrafficAt(now), Action.DISCOVER_DIRECT);
+            }
+            return idle ? wake(state) : checkNow(state.withTrafficAt(now));
         }
         if (event instanceof PathEvent.CheckDue) {
             return idle ? new Transition(state) : retry(state);

@@ -136,9 +136,7 @@ final class PeerConnection {
     /** The path on which the latest held handshake response has already been sent. */
     private @Nullable NetworkPath respondedOn;
 
-    /** The path on which a stale check was last repeated. */
-    private @Nullable NetworkPath repeatedOn;
-
+    private boolean hasSentBurst;
     private boolean peerOverloaded;
     private int relayTurn;
     private int heldSentUnverified;
@@ -174,9 +172,11 @@ final class PeerConnection {
     }
 
     /** Returns whether the peer has proven since the connection woke that it is at the end of a path. */
-boolean hasAnswered(NetworkPath path) { return quality.hasAnswered(path); }
+    boolean hasAnswered(NetworkPath path) {
+        return quality.hasAnswered(path);
+    }
 
-/** Returns the configuration. Thread-safe. */
+    /** Returns the configuration. Thread-safe. */
     Config config() {
         return config;
     }
@@ -223,7 +223,9 @@ boolean hasAnswered(NetworkPath path) { return quality.hasAnswered(path); }
             handle(new PathEvent.CountersRead(traffic, received > 0, endpoint));
         }
         quality.recordHandshake(
-                state.isConnected() && entry != null && entry.needsHandshake(time) && !isOverloaded(), isLive, environment.nowMillis());
+                state.isConnected() && entry != null && entry.needsHandshake(time) && !isOverloaded(),
+                isLive,
+                environment.nowMillis());
         if (state.path() != null && !quality.isUsable(state.path())) {
             relayedPaths().forEach(this::measure);
         }
@@ -247,7 +249,10 @@ boolean hasAnswered(NetworkPath path) { return quality.hasAnswered(path); }
         }
         long now = environment.nowMillis();
         state = hasTraffic ? state.withTrafficAt(now) : state;
-        quality.recordSent(sent, now);
+        // After a slow handshake, WireGuard sends all the packets that it has queued, which says little about their
+        // size.
+        quality.recordSent(hasSentBurst || !isOverloaded() ? sent : 0, now);
+        hasSentBurst |= state.isConnected() && sent > PathMtuProber.FLOOR;
         if (state.phase() == PathPhase.DIRECT && sendsOneWay && !sentOneWay) {
             isUrgent = true;
             handle(new PathEvent.TrafficUnanswered());
@@ -309,8 +314,11 @@ boolean hasAnswered(NetworkPath path) { return quality.hasAnswered(path); }
     private long checkDueAt() {
         PathState.Checks checks = state.checks();
         if (state.phase() == PathPhase.CONNECTING) {
-            // One round waits for the backlog. If only a relay can ask the peer to open its NAT, that comes first.
-            int delayedRound = config.fallback() == null ? 2 : 1; return checks.dueAt() + (checks.unanswered() == delayedRound ? environment.backlogMillis() : 0);
+            // Only the early rounds wait, unless CPU is short. If a relay must ask the peer to open its NAT, that comes
+            // first.
+            int round = checks.unanswered();
+            boolean waits = round == 1 ? config.fallback() != null : round == 2 || isOverloaded();
+            return checks.dueAt() + (waits ? environment.backlogMillis() : 0);
         }
         boolean isProven = state.phase() == PathPhase.DIRECT && checks.unanswered() == 0 && !sendsOneWay;
         return isProven && environment.samplesTraffic() ? Long.MAX_VALUE : checks.dueAt();
@@ -414,7 +422,7 @@ boolean hasAnswered(NetworkPath path) { return quality.hasAnswered(path); }
                     new PendingCheck(
                             request.path(), request.sentAt(), request.initiation(), null, request.probedMtu()));
             replayGuard.continueAfter(response.acknowledged());
-            repeatedOn = path;
+
             sendCheck(request.path(), repeatAs, request.probedMtu(), /* mayRepeat= */ false);
         } else if (response.type() == StunMessage.SUCCESS && request.path().equals(path)) {
             pendingChecks.remove(response.transaction());
@@ -432,7 +440,8 @@ boolean hasAnswered(NetworkPath path) { return quality.hasAnswered(path); }
     private void onAnswer(NetworkPath path, long roundTripMillis) {
         isUrgent = false;
         boolean works = state.isConnected() && !state.isSuspect();
-        boolean isBetter = quality.recordAnswer(path, roundTripMillis); if (works && isBetter) {
+        boolean isBetter = quality.recordAnswer(path, roundTripMillis);
+        if (works && isBetter) {
             handle(new PathEvent.BetterPathAnswered(path, roundTripMillis));
         } else if (!works || path.equals(state.path()) || quality.isUsable(path)) {
             handle(new PathEvent.CheckAnswered(path, roundTripMillis));
@@ -457,8 +466,9 @@ boolean hasAnswered(NetworkPath path) { return quality.hasAnswered(path); }
             releaseHeld();
         }
         if (state.phase() == PathPhase.IDLE) {
-            pendingChecks.clear(); quality.resetRoundTrips();
-            repeatedOn = null;
+            pendingChecks.clear();
+            quality.resetRoundTrips();
+
             peerOverloaded = false;
         } else if (state.isConnected() && !(before.isConnected() && Objects.equals(before.path(), state.path()))) {
             quality.onSelected(Objects.requireNonNull(state.path()), now);
@@ -485,7 +495,7 @@ boolean hasAnswered(NetworkPath path) { return quality.hasAnswered(path); }
                 switch (action) {
                     case CHECK_SENDER ->
                         Optional.ofNullable(sender)
-                                .filter(path -> !awaitsRepeatedCheck(path))
+                                .filter(path -> !awaitsResponse(path))
                                 .ifPresent(path -> checks.put(path, Purpose.TRIGGERED));
                     case CHECK_SELECTED -> checks.put(Objects.requireNonNull(state.path()), Purpose.ROUTINE);
                     case PUNCH_HOLES -> directPaths().forEach(path -> checks.put(path, Purpose.ROUTINE));
@@ -499,9 +509,15 @@ boolean hasAnswered(NetworkPath path) { return quality.hasAnswered(path); }
         checks.forEach((path, purpose) -> sendCheck(path, purpose, 0, /* mayRepeat= */ true));
     }
 
-    /** A path that has just reported a stale check is open, so the repeated one needs no company. */
-    private boolean awaitsRepeatedCheck(NetworkPath path) {
-        return path.equals(repeatedOn) && state.phase() == PathPhase.CONNECTING;
+    /**
+     * Returns whether a check on a path is probably still under way. Otherwise, the peer's firewall may have dropped it before
+     * the peer's own check opened that firewall.
+     */
+    private boolean awaitsResponse(NetworkPath path) {
+        return state.phase() == PathPhase.CONNECTING
+                && pendingChecks.values().stream()
+                        .anyMatch(check -> check.path().equals(path)
+                                && (check.repeatAs() == null || (isOverloaded() && config.fallback() != null)));
     }
 
     /** Opens this node's NAT for the peer, and shows it this node's current address. It does not wake either end. */

@@ -76,8 +76,8 @@ public final class PeerConnectionManager implements AutoCloseable {
 
     private static final long MAX_BACKLOG_MILLIS = 2_000;
 
-/** How often a node that sets up many connections checks whether it is starved of CPU. */
-private static final long LOAD_SAMPLE_MILLIS = 250;
+    /** How often a node that sets up many connections checks whether it is starved of CPU. */
+    private static final long LOAD_SAMPLE_MILLIS = 250;
 
     // One sample of all peers' counters costs about as much as this many checks, plus one for each group of peers.
     private static final int CHECKS_PER_SAMPLE = 6;
@@ -138,7 +138,8 @@ private static final long LOAD_SAMPLE_MILLIS = 250;
     private int proxyPort;
     private int interfaceMtu = Netmap.DEFAULT_MTU;
     private int activeCount;
-    private int connectingCount; private long loadSampledAt = PathState.NEVER;
+    private int connectingCount;
+    private long loadSampledAt = PathState.NEVER;
     private volatile boolean isBusy;
     private boolean isBehindNat;
 
@@ -269,9 +270,13 @@ private static final long LOAD_SAMPLE_MILLIS = 250;
     private void count(PathPhase before, PathPhase after) {
         activeCount += (after == PathPhase.IDLE ? 0 : 1) - (before == PathPhase.IDLE ? 0 : 1);
         connectingCount += (after == PathPhase.CONNECTING ? 1 : 0) - (before == PathPhase.CONNECTING ? 1 : 0);
-        if (before != after && connectingCount >= CHECKS_PER_SAMPLE && UdpEventLoop.nowMillis() - loadSampledAt >= LOAD_SAMPLE_MILLIS) {
- loadSampledAt = UdpEventLoop.nowMillis(); SchedulingDelay.PROCESS.sampleThread(); }
-boolean wasBusy = isBusy;
+        if (before != after
+                && connectingCount >= CHECKS_PER_SAMPLE
+                && UdpEventLoop.nowMillis() - loadSampledAt >= LOAD_SAMPLE_MILLIS) {
+            loadSampledAt = UdpEventLoop.nowMillis();
+            SchedulingDelay.PROCESS.sampleThread();
+        }
+        boolean wasBusy = isBusy;
         isBusy = activeCount
                 >= CHECKS_PER_SAMPLE + slot(InterfaceSlot.MAIN).peers().size() / SAMPLED_PEERS_PER_CHECK;
         if (wasBusy && !isBusy) {
@@ -281,7 +286,10 @@ boolean wasBusy = isBusy;
 
     /** Passes the counters of the main interface to its connections. */
     void onTrafficSample(Map<PublicKey, PeerTraffic> traffic) {
+        long submittedAt = UdpEventLoop.nowMillis();
         loop.execute(() -> {
+            // Without checks, few timers fire that would show the end of a CPU shortage.
+            SchedulingDelay.PROCESS.record(UdpEventLoop.nowMillis() - submittedAt);
             for (Peer peer : slot(InterfaceSlot.MAIN).peers().values()) {
                 PeerTraffic sample = traffic.get(peer.connection.config().peerKey());
                 if (sample != null && peer.connection.onTrafficSample(sample)) {
@@ -572,7 +580,9 @@ boolean wasBusy = isBusy;
 
         @Override
         public long backlogMillis() {
-            long backlog = Math.min(Math.max(0, connectingCount - 1) * BACKLOG_MILLIS_PER_CONNECTION, MAX_BACKLOG_MILLIS); return SchedulingDelay.PROCESS.extend(backlog);
+            long backlog =
+                    Math.min(Math.max(0, connectingCount - 1) * BACKLOG_MILLIS_PER_CONNECTION, MAX_BACKLOG_MILLIS);
+            return SchedulingDelay.PROCESS.extend(backlog);
         }
 
         @Override
@@ -655,7 +665,9 @@ boolean wasBusy = isBusy;
                     && after.phase() != PathPhase.UNREACHABLE) {
                 relays.verify();
             }
-            if (event instanceof PathEvent.BetterPathAnswered && before.path() instanceof NetworkPath.Direct old && connection.hasAnswered(old)) {
+            if (event instanceof PathEvent.BetterPathAnswered
+                    && before.path() instanceof NetworkPath.Direct old
+                    && connection.hasAnswered(old)) {
                 drain(old.endpoint());
             }
             // A check on an idle connection suggests traffic that bypasses the agent.

@@ -11,7 +11,6 @@ public final class MtuCalculator {
     /** The per-packet overhead of WireGuard over IPv6, in bytes: 40 for IPv6, 8 for UDP and 32 for WireGuard. */
     private static final int OVERHEAD = 80;
 
-
     private MtuCalculator() {}
 
     /** Returns the MTU for a node's interfaces: the configured value, reduced to fit the underlay links. */

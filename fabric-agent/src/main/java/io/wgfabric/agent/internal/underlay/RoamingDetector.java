@@ -1,12 +1,12 @@
 package io.wgfabric.agent.internal.underlay;
 
-import java.util.HashSet;
 import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
 import io.wgfabric.agent.internal.wireguard.WireGuardChange;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Address;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -49,13 +49,16 @@ public final class RoamingDetector {
         boolean managerMoved = hasManagerMoved(managerAddresses);
         boolean hostMoved = addresses != null && !localAddresses.equals(addresses);
         Set<Address> previous = sources;
-        sources = sourceLookup.get().stream().filter(localAddresses::contains).collect(Collectors.toCollection(HashSet::new));
+        sources = sourceLookup.get().stream()
+                .filter(localAddresses::contains)
+                .collect(Collectors.toCollection(HashSet::new));
         boolean sourceChanged = (hostMoved || isAnnouncing(now)) && !sources.equals(previous);
         addresses = localAddresses;
         managers = managerAddresses;
         if (!managerMoved && !hostMoved && !sourceChanged) {
             // Connections keep the address with which they were opened, even if the route changes.
-sources.addAll(previous); return Change.NONE;
+            sources.addAll(previous);
+            return Change.NONE;
         }
         announceUntil = now.plus(ANNOUNCE_PERIOD);
         return managerMoved || sourceChanged || sources.isEmpty() ? Change.MANAGER_CONNECTIONS : Change.PEER_PATHS;

@@ -39,7 +39,8 @@ public record DesiredPeer(
         @Nullable PresharedKey mainPsk,
         @Nullable PresharedKey sparePsk,
         boolean onDemand,
-        int mtu, int ipv6Mtu) {
+        int mtu,
+        int ipv6Mtu) {
 
     public DesiredPeer {
         allowedIps = Collections.unmodifiableSet(new TreeSet<>(allowedIps));
@@ -70,7 +71,8 @@ public record DesiredPeer(
                 mainPsk,
                 sparePsk,
                 onDemand,
-                mtu, ipv6Mtu);
+                mtu,
+                ipv6Mtu);
     }
 
     @Nullable PresharedKey psk(int slotIndex) {

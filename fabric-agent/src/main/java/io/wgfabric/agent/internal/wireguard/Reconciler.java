@@ -142,8 +142,12 @@ public final class Reconciler {
         for (DesiredPeer peer : desired.peers()) {
             if (peer.mtu() > 0 && peer.mtu() < desired.mtu()) {
                 peer.allowedIps()
-                        .forEach(prefix ->
-                                routes.put(prefix, new IpRoute(prefix, desired.sourceFor(prefix), prefix.isV4() ? peer.mtu() : peer.ipv6Mtu())));
+                        .forEach(prefix -> routes.put(
+                                prefix,
+                                new IpRoute(
+                                        prefix,
+                                        desired.sourceFor(prefix),
+                                        prefix.isV4() ? peer.mtu() : peer.ipv6Mtu())));
             }
         }
         routes.values().removeIf(route -> route.source() == null);

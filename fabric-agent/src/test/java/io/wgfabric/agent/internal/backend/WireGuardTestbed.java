@@ -352,7 +352,8 @@ public final class WireGuardTestbed implements AutoCloseable {
                     psk,
                     psk,
                     false,
-                    0, 0);
+                    0,
+                    0);
         }
 
         /** Returns the processes in this namespace whose command line contains the given text. */

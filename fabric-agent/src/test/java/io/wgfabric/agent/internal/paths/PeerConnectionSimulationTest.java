@@ -1,6 +1,5 @@
 package io.wgfabric.agent.internal.paths;
 
-import java.time.Duration;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -8,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.protocol.internal.relay.StunMessage;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -337,16 +337,17 @@ class PeerConnectionSimulationTest {
         assertEquals(6, tunnel.a.sentChecks.size() + tunnel.b.sentChecks.size());
     }
 
-@Test void usesRelayUntilAnOverdueSessionIsRenewed() {
- SimulatedTunnel tunnel = tunnel(Network.OPEN, 1);
- tunnel.sessionAge = Duration.ofSeconds(150);
- stream(tunnel, 200, 11_000);
- assertEquals(PathPhase.DIRECT, tunnel.a.phase());
- stream(tunnel, 200, 12_000);
- assertEquals(List.of(PathPhase.RELAYED, PathPhase.RELAYED), List.of(tunnel.a.phase(), tunnel.b.phase()));
- tunnel.sessionAge = Duration.ZERO;
- stream(tunnel, 200, 17_000);
- assertEquals(PathPhase.DIRECT, tunnel.a.phase());
- assertEquals(200, tunnel.b.received.size());
-}
+    @Test
+    void usesRelayUntilAnOverdueSessionIsRenewed() {
+        SimulatedTunnel tunnel = tunnel(Network.OPEN, 1);
+        tunnel.sessionAge = Duration.ofSeconds(150);
+        stream(tunnel, 200, 11_000);
+        assertEquals(PathPhase.DIRECT, tunnel.a.phase());
+        stream(tunnel, 200, 12_000);
+        assertEquals(List.of(PathPhase.RELAYED, PathPhase.RELAYED), List.of(tunnel.a.phase(), tunnel.b.phase()));
+        tunnel.sessionAge = Duration.ZERO;
+        stream(tunnel, 200, 17_000);
+        assertEquals(PathPhase.DIRECT, tunnel.a.phase());
+        assertEquals(200, tunnel.b.received.size());
+    }
 }

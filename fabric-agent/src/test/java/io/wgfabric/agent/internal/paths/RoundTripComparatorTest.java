@@ -17,7 +17,9 @@ class RoundTripComparatorTest {
     private boolean record(NetworkPath path, long... roundTrips) {
         boolean selects = false;
         for (long roundTrip : roundTrips) {
-            comparator.startRound(); comparator.record(path, roundTrip); selects = comparator.compete(path, roundTrip, UPLINK);
+            comparator.startRound();
+            comparator.record(path, roundTrip);
+            selects = comparator.compete(path, roundTrip, UPLINK);
         }
         return selects;
     }
@@ -41,5 +43,11 @@ class RoundTripComparatorTest {
         assertFalse(record(new NetworkPath.Relayed(NodeId.of(9)), 2, 2));
     }
 
-@Test void lostCheckEndsAWinningStreak() { assertFalse(record(UPLINK, 88)); assertFalse(record(LAN, 2)); comparator.startRound(); assertFalse(record(LAN, 2)); }
+    @Test
+    void lostCheckEndsAWinningStreak() {
+        assertFalse(record(UPLINK, 88));
+        assertFalse(record(LAN, 2));
+        comparator.startRound();
+        assertFalse(record(LAN, 2));
+    }
 }

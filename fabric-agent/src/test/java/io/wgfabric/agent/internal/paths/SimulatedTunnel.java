@@ -1,6 +1,5 @@
 package io.wgfabric.agent.internal.paths;
 
-import java.time.Duration;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
@@ -13,6 +12,7 @@ import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.relay.CheckEnvelope;
 import io.wgfabric.protocol.internal.relay.StunMessage;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -51,8 +51,8 @@ final class SimulatedTunnel {
     long relayDelay = 30;
     boolean relayWorks = true;
 
-/** The age that WireGuard reports for its sessions. */
-Duration sessionAge = Duration.ZERO;
+    /** The age that WireGuard reports for its sessions. */
+    Duration sessionAge = Duration.ZERO;
 
     /** The packets that the direct path drops. */
     Predicate<ByteBuf> directFilter = packet -> false;
@@ -230,7 +230,12 @@ Duration sessionAge = Duration.ZERO;
                 Endpoint current = sendsToProxy ? Endpoint.parse("127.81.0.1:61000") : peerEndpoint;
                 connection.observe(
                         new ObservedPeerState(
-                                Set.of(), current, 0, hasSession ? Instant.EPOCH.minus(sessionAge) : null, receivedBytes, sentBytes),
+                                Set.of(),
+                                current,
+                                0,
+                                hasSession ? Instant.EPOCH.minus(sessionAge) : null,
+                                receivedBytes,
+                                sentBytes),
                         Instant.EPOCH);
                 boolean direct = connection.state().path() instanceof NetworkPath.Direct;
                 sendsToProxy = !direct || (!hasSession && sendsToProxy);

@@ -328,7 +328,8 @@ class ReconcilerPropertyTest {
                             randomPsk(),
                             randomPsk(),
                             false,
-                            0, 0));
+                            0,
+                            0));
         }
 
         /** Returns a random PSK setting. It is one of two keys, "no PSK", or null for "not yet known". */
@@ -358,7 +359,8 @@ class ReconcilerPropertyTest {
                         peer.mainPsk(),
                         PresharedKey.NONE,
                         false,
-                        0, 0));
+                        0,
+                        0));
             } else {
                 spare = KEYS.get(3 + random.nextInt(3));
             }

@@ -35,9 +35,9 @@ public final class SchedulingDelay {
 
     private record ThreadTimes(long runningNanos, long waitingNanos) {}
 
-private static final ThreadLocal<ThreadTimes> LAST_SAMPLE = ThreadLocal.withInitial(() -> new ThreadTimes(0, 0));
+    private static final ThreadLocal<ThreadTimes> LAST_SAMPLE = ThreadLocal.withInitial(() -> new ThreadTimes(0, 0));
 
-private final long[] delays = new long[WINDOW];
+    private final long[] delays = new long[WINDOW];
     private int next;
     private boolean logged;
     private volatile long multiplier = 1;
@@ -72,20 +72,23 @@ private final long[] delays = new long[WINDOW];
         multiplier = starved ? Math.min(median / NORMAL_MILLIS, MAX_MULTIPLIER) : 1;
     }
 
-/**
- * Replaces the history by how long the calling thread has waited for a CPU since its previous call, if that shows
- * starvation. Call it before enough timers have fired: while the program starts, or in a sudden burst of work. It logs
- * nothing yet, so that a failed join prints only its error. Does nothing except on Linux.
- */
-public void sampleThread() {
- try (InputStream in = new FileInputStream(THREAD_STATISTICS)) {
-  String[] fields = new String(in.readAllBytes(), StandardCharsets.US_ASCII).split(" ", -1);
-  var current = new ThreadTimes(Long.parseLong(fields[0]), Long.parseLong(fields[1]));
-  ThreadTimes previous = LAST_SAMPLE.get();
-  LAST_SAMPLE.set(current);
-  recordThreadTimes(current.runningNanos() - previous.runningNanos(), current.waitingNanos() - previous.waitingNanos());
- } catch (IOException | RuntimeException e) { LOGGER.log(Level.DEBUG, "Cannot read {0}: {1}", THREAD_STATISTICS, e); }
-}
+    /**
+     * Replaces the history by how long the calling thread has waited for a CPU since its previous call, if that shows
+     * starvation. Call it before enough timers have fired: while the program starts, or in a sudden burst of work. It logs
+     * nothing yet, so that a failed join prints only its error. Does nothing except on Linux.
+     */
+    public void sampleThread() {
+        try (InputStream in = new FileInputStream(THREAD_STATISTICS)) {
+            String[] fields = new String(in.readAllBytes(), StandardCharsets.US_ASCII).split(" ", -1);
+            var current = new ThreadTimes(Long.parseLong(fields[0]), Long.parseLong(fields[1]));
+            ThreadTimes previous = LAST_SAMPLE.get();
+            LAST_SAMPLE.set(current);
+            recordThreadTimes(
+                    current.runningNanos() - previous.runningNanos(), current.waitingNanos() - previous.waitingNanos());
+        } catch (IOException | RuntimeException e) {
+            LOGGER.log(Level.DEBUG, "Cannot read {0}: {1}", THREAD_STATISTICS, e);
+        }
+    }
 
     synchronized void recordThreadTimes(long runningNanos, long waitingNanos) {
         long lateMillis = NORMAL_MILLIS * waitingNanos / Math.max(1, runningNanos);
