@@ -56,6 +56,10 @@ public final class PortSharingRules {
         NftablesTable.Chain output = rules.hook("output", BEFORE_TRACKING);
         NftablesTable.Chain input = rules.hook("input", AFTER_FILTERS);
         ports.agentPorts().forEach((wireGuard, agent) -> {
+            // The checksums of a batch are computed later, so a raw write must leave them alone
+            // (findings/nftables-corrupts-udp-batches-without-checksum-offload.sh).
+            output.add("udp sport " + agent + " udp length >= " + SharedPorts.MIN_BATCH_BYTES + " @th,0,16 set "
+                    + wireGuard);
             output.add("udp sport " + agent + " udp sport set " + wireGuard);
             forAgent(wireGuard, ports).forEach(match -> input.add(match + " udp dport set " + agent));
         });

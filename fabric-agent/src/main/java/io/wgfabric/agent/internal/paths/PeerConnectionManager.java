@@ -183,6 +183,7 @@ public final class PeerConnectionManager implements AutoCloseable {
             UdpSocket socket = sharing == PortSharing.FORWARDED
                     ? UdpSocket.through(loop, wireGuard, receiver)
                     : SharedPort.bind(loop, null, 0, reservedPorts, receiver);
+            socket.setMinBatchBytes(sharing == PortSharing.TRANSLATED ? SharedPorts.MIN_BATCH_BYTES : 0);
             slots.put(
                     id,
                     new Slot(id, wireGuard, new SharedPort(loop, socket, receiver), new HashMap<>(), new HashMap<>()));

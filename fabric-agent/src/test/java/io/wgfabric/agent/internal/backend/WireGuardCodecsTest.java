@@ -1,6 +1,7 @@
 package io.wgfabric.agent.internal.backend;
 
 import static io.wgfabric.agent.internal.TestFixtures.assertFailsWith;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -10,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.agent.internal.system.ProcessRunner;
 import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
 import io.wgfabric.agent.internal.wireguard.PeerConfig;
+import io.wgfabric.agent.internal.wireguard.PeerTraffic;
 import io.wgfabric.agent.internal.wireguard.WireGuardChange;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
@@ -28,6 +30,7 @@ import java.time.Instant;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -221,5 +224,23 @@ class WireGuardCodecsTest {
     void rejectsOversizedSubprocessOutput() {
         Executable flood = () -> new ProcessRunner(List.of()).run("sh", "-c", "head -c 20000000 /dev/zero");
         assertFailsWith(NetworkConfigException.class, "exceeds the size limit", flood);
+    }
+
+    @Test
+    void readsCountersAndWipesTheResponse() {
+        String peer = "public_key=%s\npreshared_key=%1$s\ntx_bytes=%d\nrx_bytes=%d\n";
+        String first = "01".repeat(32);
+        String second = "fe".repeat(32);
+        byte[] response = ("listen_port=1\n" + peer.formatted(first, 0, 92) + peer.formatted(second, 1L << 40, 7)
+                        + "errno=0\n\n")
+                .getBytes(StandardCharsets.US_ASCII);
+        assertEquals(
+                Map.of(
+                        PublicKey.of(HexFormat.of().parseHex(first)),
+                        new PeerTraffic(92, 0),
+                        PublicKey.of(HexFormat.of().parseHex(second)),
+                        new PeerTraffic(7, 1L << 40)),
+                UapiCodec.parseTraffic(response));
+        assertArrayEquals(new byte[response.length], response);
     }
 }

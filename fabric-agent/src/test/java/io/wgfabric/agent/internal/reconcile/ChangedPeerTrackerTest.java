@@ -269,4 +269,16 @@ class ChangedPeerTrackerTest {
         assertTrue(Objects.requireNonNull(scope.next(netmap, self, Set.of(), Activity.ACTIVE, now + SECOND))
                 .idle());
     }
+
+    @Test
+    void busyNodeSkipsFullPassesWhileItsPathsAreStable() {
+        Netmap netmap = idleMeshOf(100);
+        List<Boolean> full = new ArrayList<>();
+        for (int i = 0; i < 6; i++) {
+            now += ReconcileScheduler.RESYNC_INTERVAL.toNanos();
+            full.add(scope.next(netmap, self, i == 4 ? Set.of(self.id()) : Set.of(), Activity.SAMPLED, now) == null);
+            scope.markConverged(netmap);
+        }
+        assertEquals(List.of(false, false, false, true, false, true), full);
+    }
 }

@@ -73,6 +73,7 @@ public final class UdpSocket implements AutoCloseable {
     private final int maxBatchDatagrams;
     private @Nullable Batch batch;
     private boolean flushScheduled;
+    private int minBatchBytes;
 
     /** The socket that sends and receives on behalf of this one, if any. */
     private @Nullable InetSocketAddress forwarder;
@@ -182,6 +183,11 @@ public final class UdpSocket implements AutoCloseable {
         }
     }
 
+    /** Makes this socket send the datagrams of any smaller batch one by one. */
+    public void setMinBatchBytes(int bytes) {
+        minBatchBytes = bytes;
+    }
+
     public int port() {
         return localAddress().getPort();
     }
@@ -283,6 +289,9 @@ public final class UdpSocket implements AutoCloseable {
             content.release();
         } else if (content.readableBytes() <= full.datagramBytes()) {
             write(content, full.destination());
+        } else if (content.readableBytes() < minBatchBytes) {
+            writeSeparately(full);
+            content.release();
         } else {
             var segments = new SegmentedDatagramPacket(
                     content.retainedDuplicate(), full.datagramBytes(), nextHop(full.destination()));
@@ -292,16 +301,20 @@ public final class UdpSocket implements AutoCloseable {
 
     /** The kernel rejects a batch whose datagrams need fragmentation, or whose interface lacks checksum offload. */
     private void onBatchWritten(Batch written, boolean accepted) {
-        ByteBuf content = written.content();
-        while (!accepted && content.isReadable()) {
-            write(
-                    content.readRetainedSlice(Math.min(written.datagramBytes(), content.readableBytes())),
-                    written.destination());
-        }
         if (!accepted) {
+            writeSeparately(written);
             channel.eventLoop().execute(channel::flush);
         }
-        content.release();
+        written.content().release();
+    }
+
+    private void writeSeparately(Batch datagrams) {
+        ByteBuf content = datagrams.content();
+        while (content.isReadable()) {
+            write(
+                    content.readRetainedSlice(Math.min(datagrams.datagramBytes(), content.readableBytes())),
+                    datagrams.destination());
+        }
     }
 
     /** A failure, such as an unreachable network, counts as packet loss. */
