@@ -37,6 +37,9 @@ final class PeerConnection {
     /** The checks also keep NAT mappings open, so the interval must stay well below their timeout. */
     static final long MAX_CHECK_INTERVAL_MILLIS = 10_000;
 
+    /** How long a peer counts as overloaded after it has said so. Busy nodes exchange no check that would retract it. */
+    private static final long OVERLOAD_REPORT_MILLIS = 2 * MAX_CHECK_INTERVAL_MILLIS;
+
     /** The most packets held while connecting, as many as WireGuard holds during a handshake. */
     private static final int MAX_HELD_PACKETS = 128;
 
@@ -137,7 +140,7 @@ final class PeerConnection {
     private @Nullable NetworkPath respondedOn;
 
     private boolean hasSentBurst;
-    private boolean peerOverloaded;
+    private long peerOverloadedAt = PathState.NEVER;
     private int relayTurn;
     private int heldSentUnverified;
     private @Nullable Bytes initiationSentUnverified;
@@ -390,7 +393,7 @@ final class PeerConnection {
             return;
         }
         replayGuard.continueAfter(check.acknowledged());
-        peerOverloaded = check.overloaded();
+        peerOverloadedAt = check.overloaded() ? now : PathState.NEVER;
         sender = path;
         learned = path instanceof NetworkPath.Direct direct ? direct.endpoint() : learned;
 
@@ -426,7 +429,7 @@ final class PeerConnection {
             sendCheck(request.path(), repeatAs, request.probedMtu(), /* mayRepeat= */ false);
         } else if (response.type() == StunMessage.SUCCESS && request.path().equals(path)) {
             pendingChecks.remove(response.transaction());
-            peerOverloaded = response.overloaded();
+            peerOverloadedAt = response.overloaded() ? now : PathState.NEVER;
             if (request.initiation() != null) {
                 handshakes.acknowledge(request.initiation(), now);
             }
@@ -469,7 +472,7 @@ final class PeerConnection {
             pendingChecks.clear();
             quality.resetRoundTrips();
 
-            peerOverloaded = false;
+            peerOverloadedAt = PathState.NEVER;
         } else if (state.isConnected() && !(before.isConnected() && Objects.equals(before.path(), state.path()))) {
             quality.onSelected(Objects.requireNonNull(state.path()), now);
         }
@@ -527,7 +530,7 @@ final class PeerConnection {
 
     /** Late responses from an overloaded node do not mean a broken path, and more checks would delay them further. */
     private boolean isOverloaded() {
-        return peerOverloaded || environment.isOverloaded();
+        return environment.nowMillis() - peerOverloadedAt < OVERLOAD_REPORT_MILLIS || environment.isOverloaded();
     }
 
     private List<NetworkPath> relayedPaths() {

@@ -350,4 +350,17 @@ class PeerConnectionSimulationTest {
         assertEquals(PathPhase.DIRECT, tunnel.a.phase());
         assertEquals(200, tunnel.b.received.size());
     }
+
+    @Test
+    void busyNodeFailsOverQuicklyAfterAnOverloadHasEnded() {
+        SimulatedTunnel tunnel = tunnel(Network.OPEN, 1);
+        tunnel.samplesTraffic = true;
+        tunnel.b.overloaded = true;
+        stream(tunnel, 200, 3_000);
+        tunnel.b.overloaded = false;
+        stream(tunnel, 200, 25_000);
+        tunnel.a.acceptsDirect = false;
+        stream(tunnel, 200, 3_000);
+        assertEquals(PathPhase.RELAYED, tunnel.a.phase());
+    }
 }
