@@ -38,7 +38,7 @@ public final class DelayLineMain {
 
     private record Settings(long delayMicros, long jitterMicros, int mtu) {}
 
-    private record Frame(byte[] bytes, long dueNanos) {}
+    private record Frame(ByteBuffer bytes, long dueNanos) {}
 
     private volatile Settings settings = new Settings(0, 0, DelayLine.FULL_MTU);
 
@@ -91,8 +91,8 @@ public final class DelayLineMain {
                     || (length - ETHERNET_HEADER_BYTES <= current.mtu() && !isFragment(frame))) {
                 long micros =
                         current.delayMicros() + ThreadLocalRandom.current().nextLong(current.jitterMicros() + 1);
-                var unused = queue.offer(
-                        new Frame(Arrays.copyOf(frame.array(), length), System.nanoTime() + 1_000 * micros));
+                var unused = queue.offer(new Frame(
+                        ByteBuffer.wrap(Arrays.copyOf(frame.array(), length)), System.nanoTime() + 1_000 * micros));
             }
         }
     }
@@ -110,7 +110,7 @@ public final class DelayLineMain {
             while (true) {
                 Frame frame = queue.take();
                 TimeUnit.NANOSECONDS.sleep(frame.dueNanos() - System.nanoTime());
-                var unused = write(socket, frame.bytes(), frame.bytes().length);
+                var unused = write(socket, frame.bytes().array(), frame.bytes().limit());
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
