@@ -225,8 +225,11 @@ final class PeerConnection {
         if (traffic || state.phase() != PathPhase.IDLE) {
             handle(new PathEvent.CountersRead(traffic, received > 0, endpoint));
         }
+        // In a key rotation, an entry lacks a session while it is unused, or while the peer has other keys and ignores
+        // checks.
+        boolean triesHandshake = entry != null && entry.needsHandshake(time) && entry.sentBytes() > 0;
         quality.recordHandshake(
-                state.isConnected() && entry != null && entry.needsHandshake(time) && !isOverloaded(),
+                triesHandshake && state.isConnected() && !state.isSuspect() && !isOverloaded(),
                 isLive,
                 environment.nowMillis());
         if (state.path() != null && !quality.isUsable(state.path())) {

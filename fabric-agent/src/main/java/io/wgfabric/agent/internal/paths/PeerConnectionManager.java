@@ -131,7 +131,11 @@ public final class PeerConnectionManager implements AutoCloseable {
     private final Semaphore holdBudget = new Semaphore(MAX_HELD_PACKETS);
     private final List<Peer> uncommitted = new ArrayList<>();
 
-    private final Map<Endpoint, Peer> draining = new ConcurrentHashMap<>();
+    private final Set<Endpoint> draining = ConcurrentHashMap.newKeySet();
+
+    /** The endpoint that each peer has drained last. The host keeps diverting it until a pass has removed the rule. */
+    private final Map<Endpoint, Peer> drained = new HashMap<>();
+
     private volatile List<RelayStatus> relayStatus = List.of();
     private volatile String lastError = "";
     private List<RelayAddress> desiredRelays = List.of();
@@ -225,7 +229,7 @@ public final class PeerConnectionManager implements AutoCloseable {
                 .collect(Collectors.toUnmodifiableMap(
                         slot -> slot.wireGuard().getPort(),
                         slot -> slot.port().wildcard().port()));
-        return new SharedPorts(ports, draining.keySet());
+        return new SharedPorts(ports, draining);
     }
 
     /** Returns why the last connection that could not be created failed. */
@@ -453,7 +457,7 @@ public final class PeerConnectionManager implements AutoCloseable {
                     .map(node -> slot(id).peers().get(RelayFrame.bits(node)))
                     .ifPresent(peer -> peer.onDirectMessage(check, socket, sender));
         } else if (WireGuardMessageType.of(datagram) != WireGuardMessageType.NONE) {
-            Optional.ofNullable(draining.get(Endpoint.of(sender)))
+            Optional.ofNullable(drained.get(Endpoint.of(sender)))
                     .ifPresent(peer -> peer.connection.onRelayedPacket(datagram));
         } else {
             StunMessage.parse(datagram).ifPresent(message -> relays.onStunMessage(message, sender));
@@ -688,7 +692,9 @@ public final class PeerConnectionManager implements AutoCloseable {
          * do the same to the peer. Through the proxy, those packets still arrive, and the replies take the new path.
          */
         private void drain(Endpoint old) {
-            draining.put(old, this);
+            drained.values().removeIf(this::equals);
+            drained.put(old, this);
+            draining.add(old);
             loop.newTimer(() -> {
                         draining.remove(old);
                         listener.onConnectionChange(node, false);
@@ -697,7 +703,7 @@ public final class PeerConnectionManager implements AutoCloseable {
         }
 
         void close() {
-            draining.values().removeIf(this::equals);
+            drained.values().removeIf(this::equals);
             slot.peers().remove(bits);
             count(connection.state().phase(), PathPhase.IDLE);
             connection.discardHeld();

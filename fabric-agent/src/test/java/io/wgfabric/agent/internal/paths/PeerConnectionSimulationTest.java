@@ -363,4 +363,12 @@ class PeerConnectionSimulationTest {
         stream(tunnel, 200, 3_000);
         assertEquals(PathPhase.RELAYED, tunnel.a.phase());
     }
+
+    @Test
+    void unusedEntryWithoutSessionStaysDirect() {
+        SimulatedTunnel tunnel = tunnel(Network.OPEN, 1);
+        tunnel.a.connection.wake();
+        tunnel.run(4_900);
+        assertEquals(PathPhase.DIRECT, tunnel.a.phase());
+    }
 }
