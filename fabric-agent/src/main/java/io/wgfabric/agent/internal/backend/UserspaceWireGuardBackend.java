@@ -227,7 +227,8 @@ final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
             command.add("setsid");
         }
         if (System.getenv("GOGC") == null) {
-            command.addAll(List.of("env", "GOGC=" + GO_GARBAGE_PERCENT));
+            // The container images have a shell, but no env.
+            command.addAll(List.of("sh", "-c", "GOGC=" + GO_GARBAGE_PERCENT + " exec \"$@\"", "-"));
         }
         command.addAll(List.of(implementation, name));
         return command;
