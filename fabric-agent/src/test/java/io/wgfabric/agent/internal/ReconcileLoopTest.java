@@ -9,9 +9,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.internal.firewall.DropReason;
 import io.wgfabric.agent.internal.firewall.PacketFilterStatus;
+import io.wgfabric.agent.internal.firewall.SharedPorts;
 import io.wgfabric.agent.internal.host.HostNetwork;
 import io.wgfabric.agent.internal.host.PortSharing;
-import io.wgfabric.agent.internal.host.SharedPorts;
 import io.wgfabric.agent.internal.system.AgentClock;
 import io.wgfabric.agent.internal.system.ReconcileScheduler;
 import io.wgfabric.agent.internal.wireguard.FakeWireGuardBackend;

@@ -1,6 +1,5 @@
 package io.wgfabric.agent.internal.firewall;
 
-import io.wgfabric.agent.internal.host.SharedPorts;
 import io.wgfabric.protocol.internal.relay.CheckEnvelope;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -2,6 +2,7 @@ package io.wgfabric.agent.internal.host;
 
 import io.wgfabric.agent.internal.firewall.DropReason;
 import io.wgfabric.agent.internal.firewall.PacketFilterStatus;
+import io.wgfabric.agent.internal.firewall.SharedPorts;
 import io.wgfabric.agent.internal.wireguard.RouteConfig;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.protocol.internal.netmap.Netmap;

@@ -1,7 +1,7 @@
 package io.wgfabric.agent.internal.paths;
 
+import io.wgfabric.agent.internal.firewall.SharedPorts;
 import io.wgfabric.agent.internal.host.HostNetwork;
-import io.wgfabric.agent.internal.host.SharedPorts;
 import io.wgfabric.agent.internal.paths.ReplayGuard.Sequence;
 import io.wgfabric.agent.internal.relay.RelayAddress;
 import io.wgfabric.agent.internal.relay.RelayStatus;

@@ -1,8 +1,8 @@
 package io.wgfabric.agent.internal.paths;
 
 import io.netty.buffer.ByteBuf;
+import io.wgfabric.agent.internal.firewall.SharedPorts;
 import io.wgfabric.agent.internal.host.PortSharing;
-import io.wgfabric.agent.internal.host.SharedPorts;
 import io.wgfabric.agent.internal.relay.RelayAddress;
 import io.wgfabric.agent.internal.relay.RelayClient;
 import io.wgfabric.agent.internal.relay.RelayStatus;

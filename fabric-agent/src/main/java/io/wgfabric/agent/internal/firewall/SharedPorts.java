@@ -1,4 +1,4 @@
-package io.wgfabric.agent.internal.host;
+package io.wgfabric.agent.internal.firewall;
 
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.protocol.internal.relay.RelayFrame;
