@@ -41,6 +41,11 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.xbill.DNS.DClass;
+import org.xbill.DNS.Message;
+import org.xbill.DNS.Name;
+import org.xbill.DNS.Record;
+import org.xbill.DNS.Type;
 
 /**
  * A sample agent workload for generating a JVM class data sharing (CDS) archive. It uses a fake WireGuard backend and
@@ -50,6 +55,7 @@ final class AgentCdsTrainingRun {
     /** The packages to preload for the class data sharing archive. The fake WireGuard backend does not use them. */
     private static final List<String> TUNNEL_PACKAGES = List.of(
             "io/wgfabric/agent/internal/backend",
+            "io/wgfabric/agent/internal/dns",
             "io/wgfabric/agent/internal/firewall",
             "io/wgfabric/agent/internal/paths",
             "io/wgfabric/agent/internal/relay",
@@ -81,6 +87,9 @@ final class AgentCdsTrainingRun {
             }
         }
         renderPacketFilter(store);
+        // Agents look up short names, and the first query loads a class for each type of record.
+        var unusedQuery =
+                Message.newQuery(Record.newRecord(Name.root, Type.A, DClass.IN)).toWire();
         exerciseSystemApis();
         CdsTrainingRun.loadClasses(List.of("fabric-agent"), TUNNEL_PACKAGES);
         System.exit(0);

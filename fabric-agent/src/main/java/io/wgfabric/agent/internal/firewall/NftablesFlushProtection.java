@@ -32,8 +32,14 @@ final class NftablesFlushProtection {
     /** The amount of obsolete rules at which the nft process is replaced. It keeps all input in its command history. */
     private static final int MAX_OBSOLETE_BYTES = 2 << 20;
 
-    /** Without a home directory, nft neither loads that history nor saves it to {@code ~/.nft.history}. */
-    private static final String COMMAND = "HOME=/dev/null exec nft -i >/dev/null 2>&1";
+    /**
+     * Without a home directory, nft neither loads that history nor saves it to {@code ~/.nft.history}. With a fixed threshold,
+     * glibc returns the memory of nft's cache to the system; see mallopt(3).
+     */
+    private static final String COMMAND = "HOME=/dev/null MALLOC_MMAP_THRESHOLD_=131072 exec nft -i >/dev/null 2>&1";
+
+    /** A command without effect that needs no cache. Otherwise, nft keeps 512 KiB for every table of the host. */
+    private static final String RELEASE_CACHE = "describe tcp dport\n";
 
     /** How long nft may take to apply commands. A copy is not verified meanwhile. */
     private static final Duration APPLY_TIME = Duration.ofSeconds(2);
@@ -137,7 +143,7 @@ final class NftablesFlushProtection {
                 nft = process;
             }
             OutputStream stdin = process.getOutputStream();
-            stdin.write((commands.replace('\n', ';') + "\n").getBytes(StandardCharsets.US_ASCII));
+            stdin.write((commands.replace('\n', ';') + "\n" + RELEASE_CACHE).getBytes(StandardCharsets.US_ASCII));
             stdin.flush();
             sentAtNanos = System.nanoTime();
         } catch (IOException | NetworkConfigException e) {
