@@ -4,6 +4,7 @@ import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -24,9 +25,18 @@ final class ActiveConnections {
 
     /**
      * @param hasSession whether WireGuard has a session; checks prove only that the peer's agent is reachable
-     * @param needsHandshake see {@link ObservedPeerState#needsHandshake}
+     * @param observed WireGuard's entry for the peer, or null
+     * @param observedAt when that was read
      */
-    private record Entry(ConnectionSnapshot connection, boolean hasSession, boolean needsHandshake) {}
+    private record Entry(
+            ConnectionSnapshot connection,
+            boolean hasSession,
+            @Nullable ObservedPeerState observed,
+            Instant observedAt) {
+        boolean needsHandshake(Instant time) {
+            return observed != null && observed.needsHandshake(time);
+        }
+    }
 
     private final Map<NodeId, Entry> entries = new TreeMap<>();
 
@@ -39,12 +49,24 @@ final class ActiveConnections {
         } else {
             boolean hasSession = input.isLive(peer, InterfaceSlot.MAIN) || input.isLive(peer, InterfaceSlot.SPARE);
             ObservedPeerState entry = input.entry(peer, inUse.equals(main) ? InterfaceSlot.MAIN : InterfaceSlot.SPARE);
-            entries.put(peer.id(), new Entry(inUse, hasSession, entry != null && entry.needsHandshake(input.now())));
+            entries.put(peer.id(), new Entry(inUse, hasSession, entry, input.now()));
         }
     }
 
     void retain(Predicate<NodeId> keep) {
         entries.keySet().removeIf(keep.negate());
+    }
+
+    Set<NodeId> peers() {
+        return new HashSet<>(entries.keySet());
+    }
+
+    /** Returns the peers whose last known session should have been renewed by now. */
+    List<NodeId> dueForHandshake(Instant now) {
+        return entries.entrySet().stream()
+                .filter(entry -> entry.getValue().needsHandshake(now))
+                .map(Map.Entry::getKey)
+                .toList();
     }
 
     boolean isEmpty() {
@@ -64,7 +86,7 @@ final class ActiveConnections {
             PathState state = entry.connection().state();
             boolean switched =
                     state.phase() == PathPhase.RELAYED && entry.connection().millisInPhase() < SWITCH_MILLIS;
-            boolean inHandshake = state.phase() == PathPhase.DIRECT && entry.needsHandshake();
+            boolean inHandshake = state.phase() == PathPhase.DIRECT && entry.needsHandshake(entry.observedAt());
             if (switched || inHandshake || (state.isSuspect() && state.phase() != PathPhase.UNREACHABLE)) {
                 unsettled.add(peer);
             }

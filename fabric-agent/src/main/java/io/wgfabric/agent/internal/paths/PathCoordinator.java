@@ -2,6 +2,7 @@ package io.wgfabric.agent.internal.paths;
 
 import io.wgfabric.agent.internal.firewall.SharedPorts;
 import io.wgfabric.agent.internal.host.HostNetwork;
+import io.wgfabric.agent.internal.paths.PeerConnectionManager.Urgency;
 import io.wgfabric.agent.internal.paths.ReplayGuard.Sequence;
 import io.wgfabric.agent.internal.relay.RelayAddress;
 import io.wgfabric.agent.internal.relay.RelayStatus;
@@ -20,7 +21,6 @@ import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.relay.CheckEnvelope;
 import io.wgfabric.protocol.internal.relay.StunMessage;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
-import io.wgfabric.protocol.internal.udp.UdpEventLoop;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -45,8 +45,14 @@ import org.jspecify.annotations.Nullable;
 public final class PathCoordinator implements PeerConnectionManager.Listener {
     private static final Logger LOGGER = System.getLogger(PathCoordinator.class.getName());
 
-    /** The interval between reads of WireGuard's counters while a path is in doubt or the node is busy. */
-    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+    /**
+     * The cluster size above which routine changes wait for the next resync. Even a pass for one peer has WireGuard list all of
+     * them, which then costs more than waking the pair.
+     */
+    private static final int LARGE_CLUSTER = 20;
+
+    /** A report with more sessions changes all the time, and takes longer to store than the rest of a pass. */
+    private static final int MAX_SESSIONS_STORED_AT_ONCE = 5;
 
     private final NodeId self;
     private final PathReport.Store settings;
@@ -56,14 +62,19 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
     private final @Nullable String localManager;
     private final SessionHistory sessions;
     private final HubMonitor hubs;
+    private final TrafficPoller poller = new TrafficPoller();
     private final ActiveConnections active = new ActiveConnections();
     private final Set<NodeId> changed = ConcurrentHashMap.newKeySet();
+
+    /** The changed peers that wait for the next resync. */
+    private final Set<NodeId> deferred = ConcurrentHashMap.newKeySet();
 
     private final AtomicBoolean relayChanged = new AtomicBoolean();
     private volatile Runnable fullPass = () -> {};
     private volatile Runnable relayListener = () -> {};
     private volatile @Nullable PeerConnectionManager connections;
     private volatile boolean isRotating;
+    private volatile boolean isLargeCluster;
 
     /** The report in the data directory; null if there is none. */
     private @Nullable PathReport stored;
@@ -75,7 +86,6 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
 
     private SharedPorts sharedPorts = new SharedPorts(Map.of(), Set.of());
     private String portSharingError = "";
-    private long sampledAt = PathState.NEVER;
 
     /** @param localManager the {@code HOST:PORT} of the manager in this process, or null */
     public PathCoordinator(
@@ -221,38 +231,30 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
 
     /** Returns whether all paths stay as they are until there is traffic or the netmap changes. */
     public boolean isIdle() {
-        return active.isEmpty() && !hubs.isPinging() && portSharingError.isEmpty();
+        return active.isEmpty() && deferred.isEmpty() && !hubs.isPinging() && portSharingError.isEmpty();
     }
 
     /** Returns the delay before the next selection, if a path needs one before the next periodic pass. */
     public Optional<Duration> nextDelay() {
-        if (isBusy()) {
-            return Optional.of(Duration.ofMillis(Math.max(0, millisUntilSample())));
-        }
-        return active.unsettled().isEmpty() ? Optional.empty() : Optional.of(POLL_INTERVAL);
+        return Optional.ofNullable(connections)
+                .flatMap(poller::nextDelay)
+                .or(() -> active.unsettled().isEmpty() ? Optional.empty() : Optional.of(TrafficPoller.INTERVAL));
     }
 
     /** Samples WireGuard's counters if that is due, and cheaper than the checks that it saves. */
     public void sampleTraffic(WireGuardBackend tunnel) {
-        if (isBusy() && millisUntilSample() <= 0) {
-            sampledAt = UdpEventLoop.nowMillis();
-            try {
-                ifConnected(manager -> manager.onTrafficSample(tunnel.traffic()));
-            } catch (NetworkConfigException e) {
-                // The full pass repairs or reports the interface.
-                fullPass.run();
-            }
+        try {
+            ifConnected(manager -> poller.poll(tunnel, manager));
+        } catch (NetworkConfigException e) {
+            // The full pass repairs or reports the interface.
+            fullPass.run();
         }
     }
 
-    /** See {@link PeerConnectionManager#isBusy}. */
+    /** Returns whether the connections rely on samples instead of checks; see {@link ConnectionLoad}. */
     public boolean isBusy() {
         PeerConnectionManager manager = connections;
-        return manager != null && manager.isBusy();
-    }
-
-    private long millisUntilSample() {
-        return sampledAt + POLL_INTERVAL.toMillis() - UdpEventLoop.nowMillis();
+        return manager != null && manager.monitoring() == ConnectionLoad.Monitoring.SAMPLES;
     }
 
     /** Returns whether a peer's connection is being set up or works. */
@@ -277,15 +279,29 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
         }
     }
 
-    /** Returns the peers whose path must be selected again. */
-    public Set<NodeId> takeUnsettled(Netmap netmap) {
+    /**
+     * Returns the peers whose path must be selected again.
+     *
+     * @param isResync whether to include those that need only periodic attention
+     */
+    public Set<NodeId> takeUnsettled(Netmap netmap, boolean isResync, Instant now) {
         isRotating = netmap.isRotating();
+        isLargeCluster = netmap.members().size() > LARGE_CLUSTER;
         Set<NodeId> peers = active.unsettled();
-        for (NodeId peer : List.copyOf(changed)) {
-            changed.remove(peer);
-            peers.add(peer);
+        drain(changed, peers);
+        if (isResync) {
+            drain(deferred, peers);
+            // Samples reveal when a connection goes idle, but not whether its session has been renewed.
+            peers.addAll(isBusy() ? active.dueForHandshake(now) : active.peers());
         }
         return peers;
+    }
+
+    private static void drain(Set<NodeId> source, Set<NodeId> target) {
+        for (NodeId peer : List.copyOf(source)) {
+            source.remove(peer);
+            target.add(peer);
+        }
     }
 
     /** Returns the agent's own UDP ports, whose packets must bypass the overlay like WireGuard's. */
@@ -299,7 +315,7 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
     /**
      * Returns the current report.
      *
-     * @param mayDefer whether a busy node, whose report changes all the time, may leave storing it to a later call
+     * @param mayDefer whether storing a large report may be left to a later call
      */
     public PathReport report(Instant now, boolean mayDefer) {
         PeerConnectionManager manager = selector == null ? null : connections;
@@ -309,7 +325,8 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
                 active.report(),
                 sessions.usable(now));
         latest = report;
-        if (!(mayDefer && isBusy()) && !report.equals(stored)) {
+        boolean defers = mayDefer && report.sessions().size() > MAX_SESSIONS_STORED_AT_ONCE;
+        if (!defers && !report.equals(stored)) {
             try {
                 settings.savePathReport(report);
             } catch (IOException e) {
@@ -377,9 +394,13 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
     }
 
     @Override
-    public void onConnectionChange(NodeId peer, boolean urgent) {
+    public void onConnectionChange(NodeId peer, Urgency urgency) {
+        if (urgency == Urgency.ROUTINE && isLargeCluster && !isRotating) {
+            deferred.add(peer);
+            return;
+        }
         changed.add(peer);
-        if (urgent || isRotating) {
+        if (urgency == Urgency.IMMEDIATE || isRotating) {
             scheduler.wake();
         } else {
             scheduler.wakeSoon();

@@ -24,13 +24,19 @@ sealed interface PathEvent {
     /** A path has answered that the {@link PathQualityMonitor} prefers to the selected one. */
     record BetterPathAnswered(NetworkPath path, long roundTripMillis) implements PathEvent {}
 
-    /** WireGuard has begun to send data without receiving anything. */
-    record TrafficUnanswered() implements PathEvent {}
+    /**
+     * A busy node has sampled WireGuard's counters for the peer.
+     *
+     * @param traffic whether more than a keepalive was sent or received since the previous sample or read
+     * @param sentBytes the bytes sent since the previous sample
+     * @param becameOneWay whether WireGuard has begun to send data without receiving anything
+     */
+    record TrafficSampled(boolean traffic, long sentBytes, boolean becameOneWay) implements PathEvent {}
 
     /**
      * WireGuard's counters for the peer have been read.
      *
-     * @param traffic whether more than a keepalive was sent or received since the previous read
+     * @param traffic whether more than a keepalive was sent or received since the previous sample or read
      * @param received whether anything was received since the previous read
      * @param endpoint WireGuard's endpoint for the peer, or null if that is the agent
      */

@@ -71,7 +71,9 @@ final class PathSelector {
                     : onDemand.getOrDefault(peer.id(), PeerPath.NONE);
             PeerPath previous = selected.put(peer.id(), path);
             boolean changesRoutes = path.mtu() != (previous == null ? 0 : previous.mtu());
-            affectsOthers |= path.spare() != null || changesRoutes || (!peer.isLeafPeer() && !path.equals(previous));
+            affectsOthers |= path.spare() != null
+                    || changesRoutes
+                    || (input.netmap().routesThrough(peer) && !path.equals(previous));
         }
         return affectsOthers;
     }

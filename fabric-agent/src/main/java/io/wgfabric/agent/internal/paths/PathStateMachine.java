@@ -122,8 +122,8 @@ final class PathStateMachine {
             return switchTo(state, answer.path(), answer.roundTripMillis());
         }
 
-        if (event instanceof PathEvent.TrafficUnanswered) {
-            return checkNow(state);
+        if (event instanceof PathEvent.TrafficSampled sample) {
+            return onSample(state, sample);
         }
         return onCounters(state, (PathEvent.CountersRead) event);
     }
@@ -224,6 +224,14 @@ final class PathStateMachine {
             case RELAYED -> path instanceof NetworkPath.Direct;
         };
         return wanted && check.purpose() != Purpose.TRIGGERED ? result.and(Action.CHECK_SENDER) : result;
+    }
+
+    private Transition onSample(PathState state, PathEvent.TrafficSampled sample) {
+        PathState next = sample.traffic() ? state.withTrafficAt(now) : state;
+        if (now - next.trafficAt() >= IDLE_AFTER_MILLIS) {
+            return new Transition(PathState.IDLE);
+        }
+        return sample.becameOneWay() && next.phase() == PathPhase.DIRECT ? checkNow(next) : new Transition(next);
     }
 
     private Transition onCounters(PathState state, PathEvent.CountersRead counters) {

@@ -40,6 +40,8 @@ final class PeerConnection {
     /** How long a peer counts as overloaded after it has said so. Busy nodes exchange no check that would retract it. */
     private static final long OVERLOAD_REPORT_MILLIS = 2 * MAX_CHECK_INTERVAL_MILLIS;
 
+    /** How long a connecting node puts off the relays once it has heard the peer on a direct path. */
+    private static final long DIRECT_GRACE_MILLIS = 500;
     /** The most packets held while connecting, as many as WireGuard holds during a handshake. */
     private static final int MAX_HELD_PACKETS = 128;
 
@@ -120,6 +122,7 @@ final class PeerConnection {
     private final Semaphore holdBudget;
     private final HandshakeArbiter handshakes;
     private final ReplayGuard replayGuard = new ReplayGuard();
+    private final TrafficMeter meter = new TrafficMeter();
     private final PathQualityMonitor quality = new PathQualityMonitor();
     private final Map<Bytes, PendingCheck> pendingChecks = new LinkedHashMap<>();
     private final List<byte[]> held = new ArrayList<>();
@@ -141,16 +144,14 @@ final class PeerConnection {
 
     private boolean hasSentBurst;
     private long peerOverloadedAt = PathState.NEVER;
+    /** When the peer last started a handshake, or rejected a stale check, on a direct path. */
+    private long heardDirectlyAt = PathState.NEVER;
+
     private int relayTurn;
     private int heldSentUnverified;
     private @Nullable Bytes initiationSentUnverified;
-    private @Nullable ObservedPeerState counters;
-    private PeerTraffic sample = new PeerTraffic(0, 0);
 
-    /** Whether the last sample showed data that the peer did not answer. */
-    private boolean sendsOneWay;
-
-    /** Whether the check that this has triggered is outstanding. It is not slowed down by other connections. */
+    /** Whether a check of unanswered traffic is outstanding. It is not slowed down by other connections. */
     private boolean isUrgent;
 
     private long timerDueAt = Long.MAX_VALUE;
@@ -189,7 +190,7 @@ final class PeerConnection {
         config = newConfig;
         if (!previous.hasSameKeys(newConfig)) {
             checkKey = null;
-            counters = null;
+            meter.reset();
             handshakes.cancel();
         }
         if (!previous.candidates().equals(newConfig.candidates())) {
@@ -204,33 +205,19 @@ final class PeerConnection {
      * @param time when the entry was read
      */
     void observe(@Nullable ObservedPeerState entry, Instant time) {
-        boolean isLive = entry != null && entry.isLive(time);
-        ObservedPeerState before = counters;
-        counters = entry;
-        // A restarted agent cannot tell when the counters last changed, so it assumes that a session is in use.
-        long unknown = isLive ? Long.MAX_VALUE : 0;
-        long received = entry == null || before == null ? unknown : entry.receivedBytes() - before.receivedBytes();
-        long sent = entry == null || before == null ? unknown : entry.sentBytes() - before.sentBytes();
-        Endpoint endpoint = entry == null || !isLive ? null : entry.remoteEndpoint();
-        if (endpoint != null && received > 0) {
-            learned = endpoint;
+        PathEvent.CountersRead counters = meter.observe(entry, time);
+        if (counters.endpoint() != null && counters.received()) {
+            learned = counters.endpoint();
         }
-        // Samples have already dated the traffic of an active connection, and more precisely.
-        boolean isSampled = environment.samplesTraffic()
-                && state.phase() != PathPhase.IDLE
-                && entry != null
-                && entry.receivedBytes() == sample.receivedBytes()
-                && entry.sentBytes() == sample.sentBytes();
-        boolean traffic = !isSampled && Math.max(received, sent) > WireGuardMessageType.KEEPALIVE_BYTES;
-        if (traffic || state.phase() != PathPhase.IDLE) {
-            handle(new PathEvent.CountersRead(traffic, received > 0, endpoint));
+        if (counters.traffic() || state.phase() != PathPhase.IDLE) {
+            handle(counters);
         }
         // In a key rotation, an entry lacks a session while it is unused, or while the peer has other keys and ignores
         // checks.
         boolean triesHandshake = entry != null && entry.needsHandshake(time) && entry.sentBytes() > 0;
         quality.recordHandshake(
                 triesHandshake && state.isConnected() && !state.isSuspect() && !isOverloaded(),
-                isLive,
+                entry != null && entry.isLive(time),
                 environment.nowMillis());
         if (state.path() != null && !quality.isUsable(state.path())) {
             relayedPaths().forEach(this::measure);
@@ -241,30 +228,20 @@ final class PeerConnection {
      * Takes note of WireGuard's counters, which replace the checks of a direct path while they show that it works. If only this
      * end's packets are lost, the peer misses them and reports the failure.
      *
-     * @return whether the connection may have to wake or go idle, for which it must {@link #observe} the whole entry
+     * @param counters null if they have not changed
+     * @return whether the connection may have to wake, for which it must {@link #observe} the whole entry
      */
-    boolean onTrafficSample(PeerTraffic current) {
-        long sent = current.sentBytes() - sample.sentBytes();
-        long received = current.receivedBytes() - sample.receivedBytes();
-        boolean hasTraffic = Math.max(sent, received) > WireGuardMessageType.KEEPALIVE_BYTES;
-        boolean sentOneWay = sendsOneWay;
-        sample = current;
-        sendsOneWay = hasTraffic && received == 0;
+    boolean onTrafficSample(@Nullable PeerTraffic counters) {
         if (state.phase() == PathPhase.IDLE) {
-            return hasTraffic;
+            return counters != null && meter.sampleIdle(counters);
         }
-        long now = environment.nowMillis();
-        state = hasTraffic ? state.withTrafficAt(now) : state;
-        // After a slow handshake, WireGuard sends all the packets that it has queued, which says little about their
-        // size.
-        quality.recordSent(hasSentBurst || !isOverloaded() ? sent : 0, now);
-        hasSentBurst |= state.isConnected() && sent > PathMtuProber.FLOOR;
-        if (state.phase() == PathPhase.DIRECT && sendsOneWay && !sentOneWay) {
-            isUrgent = true;
-            handle(new PathEvent.TrafficUnanswered());
-        }
-        scheduleTimer();
-        return now - state.trafficAt() >= PathStateMachine.IDLE_AFTER_MILLIS;
+        PathEvent.TrafficSampled sample = meter.sample(counters);
+        // After a slow handshake, WireGuard sends its whole queue, which says little about the size of the packets.
+        quality.recordSent(hasSentBurst || !isOverloaded() ? sample.sentBytes() : 0, environment.nowMillis());
+        hasSentBurst |= state.isConnected() && sample.sentBytes() > PathMtuProber.FLOOR;
+        isUrgent |= sample.becameOneWay() && state.phase() == PathPhase.DIRECT;
+        handle(sample);
+        return false;
     }
 
     void onTimer() {
@@ -324,9 +301,10 @@ final class PeerConnection {
             // first.
             int round = checks.unanswered();
             boolean waits = round == 1 ? config.fallback() != null : round == 2 || isOverloaded();
-            return checks.dueAt() + (waits ? environment.backlogMillis() : 0);
+            return Math.max(checks.dueAt(), round == 1 ? heardDirectlyAt + DIRECT_GRACE_MILLIS : PathState.NEVER)
+                    + (waits ? environment.backlogMillis() : 0);
         }
-        boolean isProven = state.phase() == PathPhase.DIRECT && checks.unanswered() == 0 && !sendsOneWay;
+        boolean isProven = state.phase() == PathPhase.DIRECT && checks.unanswered() == 0 && !meter.sendsOneWay();
         return isProven && environment.samplesTraffic() ? Long.MAX_VALUE : checks.dueAt();
     }
 
@@ -398,7 +376,10 @@ final class PeerConnection {
         replayGuard.continueAfter(check.acknowledged());
         peerOverloadedAt = check.overloaded() ? now : PathState.NEVER;
         sender = path;
-        learned = path instanceof NetworkPath.Direct direct ? direct.endpoint() : learned;
+        if (path instanceof NetworkPath.Direct direct) {
+            learned = direct.endpoint();
+            heardDirectlyAt = check.initiation() == null ? heardDirectlyAt : now;
+        }
 
         Bytes initiation = check.initiation();
         boolean isDelivered = initiation != null && handshakes.accept(initiation, now);
@@ -428,6 +409,7 @@ final class PeerConnection {
                     new PendingCheck(
                             request.path(), request.sentAt(), request.initiation(), null, request.probedMtu()));
             replayGuard.continueAfter(response.acknowledged());
+            heardDirectlyAt = path instanceof NetworkPath.Direct ? now : heardDirectlyAt;
 
             sendCheck(request.path(), repeatAs, request.probedMtu(), /* mayRepeat= */ false);
         } else if (response.type() == StunMessage.SUCCESS && request.path().equals(path)) {
@@ -467,8 +449,10 @@ final class PeerConnection {
 
         PathStateMachine.Transition transition = PathStateMachine.next(before, event, now, checkIntervalMillis());
         state = transition.state();
-        perform(transition.actions());
-        if (state.phase() != PathPhase.CONNECTING) {
+        if (!transition.actions().isEmpty()) {
+            perform(transition.actions());
+        }
+        if (before.phase() == PathPhase.CONNECTING && state.phase() != PathPhase.CONNECTING) {
             releaseHeld();
         }
         if (state.phase() == PathPhase.IDLE) {

@@ -65,23 +65,8 @@ public final class PeerConnectionManager implements AutoCloseable {
 
     private static final Address LOOPBACK = Address.parse("127.0.0.1");
 
-    /** Stretches the check interval on a node with many active connections, to bound its packet rate. */
-    private static final long CHECK_INTERVAL_MILLIS_PER_CONNECTION = 50;
-
-    /**
-     * Delays the retries of connections that are set up at the same time. Their responses queue up, and retries would make
-     * that queue longer.
-     */
-    private static final long BACKLOG_MILLIS_PER_CONNECTION = 100;
-
-    private static final long MAX_BACKLOG_MILLIS = 2_000;
-
     /** How often a node that sets up many connections checks whether it is starved of CPU. */
     private static final long LOAD_SAMPLE_MILLIS = 250;
-
-    // One sample of all peers' counters costs about as much as this many checks, plus one for each group of peers.
-    private static final int CHECKS_PER_SAMPLE = 6;
-    private static final int SAMPLED_PEERS_PER_CHECK = 20;
 
     /** The unanswered rounds of checks that raise doubts about the relays too. */
     private static final int VERIFY_RELAYS_AFTER = 4;
@@ -101,10 +86,19 @@ public final class PeerConnectionManager implements AutoCloseable {
     /** The most packets that all connections hold together. */
     private static final int MAX_HELD_PACKETS = 4_096;
 
+    /** How soon a reconcile pass must follow a change of a connection. */
+    public enum Urgency {
+        /** Packets are lost until WireGuard is reconfigured. */
+        IMMEDIATE,
+        /** A path is in doubt, or is not direct. */
+        SOON,
+        /** A direct connection has woken or gone idle. WireGuard finds that path by itself, so no packet waits for the pass. */
+        ROUTINE
+    }
+
     /** Receives changes on the event loop, so it must not block. */
     public interface Listener {
-        /** @param urgent whether packets are lost until WireGuard is reconfigured */
-        void onConnectionChange(NodeId peer, boolean urgent);
+        void onConnectionChange(NodeId peer, Urgency urgency);
 
         void onRelayChange();
     }
@@ -126,6 +120,8 @@ public final class PeerConnectionManager implements AutoCloseable {
     private final UdpEventLoop loop;
     private final Set<Integer> reservedPorts;
     private final Map<InterfaceSlot, Slot> slots = new EnumMap<>(InterfaceSlot.class);
+    private final ConnectionLoad load = new ConnectionLoad(
+            () -> slot(InterfaceSlot.MAIN).peers().size(), () -> forEachConnection(PeerConnection::scheduleTimer));
     private final RelayClient relays;
     private final UdpEventLoop.Timer announcements;
     private final Semaphore holdBudget = new Semaphore(MAX_HELD_PACKETS);
@@ -141,10 +137,7 @@ public final class PeerConnectionManager implements AutoCloseable {
     private List<RelayAddress> desiredRelays = List.of();
     private int proxyPort;
     private int interfaceMtu = Netmap.DEFAULT_MTU;
-    private int activeCount;
-    private int connectingCount;
     private long loadSampledAt = PathState.NEVER;
-    private volatile boolean isBusy;
     private boolean isBehindNat;
 
     /** The time from which having no relay is a failure, rather than a part of starting. */
@@ -267,41 +260,42 @@ public final class PeerConnectionManager implements AutoCloseable {
         loop.execute(() -> slot(InterfaceSlot.MAIN).peers().values().forEach(peer -> peer.connection.announce()));
     }
 
-    /** Returns whether so many connections are active that they rely on {@link #onTrafficSample} instead of checks. */
-    boolean isBusy() {
-        return isBusy;
+    ConnectionLoad.Monitoring monitoring() {
+        return load.monitoring();
     }
 
-    private void count(PathPhase before, PathPhase after) {
-        activeCount += (after == PathPhase.IDLE ? 0 : 1) - (before == PathPhase.IDLE ? 0 : 1);
-        connectingCount += (after == PathPhase.CONNECTING ? 1 : 0) - (before == PathPhase.CONNECTING ? 1 : 0);
-        if (before != after
-                && connectingCount >= CHECKS_PER_SAMPLE
-                && UdpEventLoop.nowMillis() - loadSampledAt >= LOAD_SAMPLE_MILLIS) {
+    private void recordPhaseChange(PathPhase before, PathPhase after) {
+        load.recordPhaseChange(before, after);
+        if (load.isInBurst() && UdpEventLoop.nowMillis() - loadSampledAt >= LOAD_SAMPLE_MILLIS) {
             loadSampledAt = UdpEventLoop.nowMillis();
             SchedulingDelay.PROCESS.sampleThread();
         }
-        boolean wasBusy = isBusy;
-        isBusy = activeCount
-                >= CHECKS_PER_SAMPLE + slot(InterfaceSlot.MAIN).peers().size() / SAMPLED_PEERS_PER_CHECK;
-        if (wasBusy && !isBusy) {
-            forEachConnection(PeerConnection::scheduleTimer);
-        }
     }
 
-    /** Passes the counters of the main interface to its connections. */
-    void onTrafficSample(Map<PublicKey, PeerTraffic> traffic) {
+    /**
+     * Takes note of a poll of the main interface.
+     *
+     * @param sample the counters of the peers, where they may have changed; null if the node was not busy
+     */
+    void onPoll(boolean hasTraffic, @Nullable Map<PublicKey, PeerTraffic> sample) {
         long submittedAt = UdpEventLoop.nowMillis();
         loop.execute(() -> {
             // Without checks, few timers fire that would show the end of a CPU shortage.
             SchedulingDelay.PROCESS.record(UdpEventLoop.nowMillis() - submittedAt);
-            for (Peer peer : slot(InterfaceSlot.MAIN).peers().values()) {
-                PeerTraffic sample = traffic.get(peer.connection.config().peerKey());
-                if (sample != null && peer.connection.onTrafficSample(sample)) {
-                    listener.onConnectionChange(peer.node, false);
-                }
+            load.recordPoll(hasTraffic);
+            if (sample != null) {
+                distribute(sample);
             }
         });
+    }
+
+    private void distribute(Map<PublicKey, PeerTraffic> sample) {
+        for (Peer peer : slot(InterfaceSlot.MAIN).peers().values()) {
+            if (peer.connection.onTrafficSample(
+                    sample.get(peer.connection.config().peerKey()))) {
+                listener.onConnectionChange(peer.node, Urgency.ROUTINE);
+            }
+        }
     }
 
     void configure(NodeEndpoints endpoints, int mtu, List<RelayAddress> relayAddresses) {
@@ -533,7 +527,7 @@ public final class PeerConnectionManager implements AutoCloseable {
                     && !new NetworkPath.Direct(current).equals(state.path());
             if (roamedAway && nowMillis() - correctedAt >= MIN_CORRECTION_INTERVAL_MILLIS) {
                 correctedAt = nowMillis();
-                listener.onConnectionChange(node, state.isConnected());
+                listener.onConnectionChange(node, state.isConnected() ? Urgency.IMMEDIATE : Urgency.ROUTINE);
             }
         }
 
@@ -577,22 +571,17 @@ public final class PeerConnectionManager implements AutoCloseable {
 
         @Override
         public long checkIntervalMillis() {
-            long scaled = activeCount * CHECK_INTERVAL_MILLIS_PER_CONNECTION;
-            return Math.min(
-                    Math.max(scaled, PeerConnection.MIN_CHECK_INTERVAL_MILLIS),
-                    PeerConnection.MAX_CHECK_INTERVAL_MILLIS);
+            return load.checkIntervalMillis();
         }
 
         @Override
         public long backlogMillis() {
-            long backlog =
-                    Math.min(Math.max(0, connectingCount - 1) * BACKLOG_MILLIS_PER_CONNECTION, MAX_BACKLOG_MILLIS);
-            return SchedulingDelay.PROCESS.extend(backlog);
+            return SchedulingDelay.PROCESS.extend(load.backlogMillis());
         }
 
         @Override
         public boolean samplesTraffic() {
-            return isBusy && slot.id() == InterfaceSlot.MAIN;
+            return load.monitoring() == ConnectionLoad.Monitoring.SAMPLES && slot.id() == InterfaceSlot.MAIN;
         }
 
         @Override
@@ -638,7 +627,7 @@ public final class PeerConnectionManager implements AutoCloseable {
         @Override
         public void onMtuChange() {
             publish();
-            listener.onConnectionChange(node, true);
+            listener.onConnectionChange(node, Urgency.IMMEDIATE);
         }
 
         @Override
@@ -654,9 +643,10 @@ public final class PeerConnectionManager implements AutoCloseable {
         @Override
         public void onTransition(PathState before, PathState after, PathEvent event) {
             publish();
-            count(before.phase(), after.phase());
+
             boolean moved = before.phase() != after.phase() || !Objects.equals(before.path(), after.path());
             if (moved) {
+                recordPhaseChange(before.phase(), after.phase());
                 LOGGER.log(
                         Level.DEBUG,
                         "Connection to {0} ({1}) is {2}: {3}",
@@ -679,12 +669,21 @@ public final class PeerConnectionManager implements AutoCloseable {
             boolean mayHaveTraffic = after.phase() == PathPhase.IDLE && event instanceof PathEvent.CheckReceived;
             boolean becameSuspect = after.isSuspect() && !before.isSuspect();
             if (moved || mayHaveTraffic || becameSuspect) {
-                // After a read of the counters, the connection only follows WireGuard or goes idle.
-                boolean urgent = !(event instanceof PathEvent.CountersRead)
-                        && before.path() instanceof NetworkPath.Direct
-                        && !before.path().equals(after.path());
-                listener.onConnectionChange(node, urgent);
+                listener.onConnectionChange(node, urgency(before, after, event));
             }
+        }
+
+        private static Urgency urgency(PathState before, PathState after, PathEvent event) {
+            if (after.phase() == PathPhase.IDLE || after.phase() == PathPhase.CONNECTING) {
+                return Urgency.ROUTINE;
+            }
+            boolean leavesDirect = before.path() instanceof NetworkPath.Direct
+                    && !before.path().equals(after.path());
+            // After a read of the counters, the connection only follows WireGuard.
+            if (leavesDirect && !(event instanceof PathEvent.CountersRead)) {
+                return Urgency.IMMEDIATE;
+            }
+            return after.phase() == PathPhase.DIRECT && before.path() == null ? Urgency.ROUTINE : Urgency.SOON;
         }
 
         /**
@@ -697,7 +696,7 @@ public final class PeerConnectionManager implements AutoCloseable {
             draining.add(old);
             loop.newTimer(() -> {
                         draining.remove(old);
-                        listener.onConnectionChange(node, false);
+                        listener.onConnectionChange(node, Urgency.SOON);
                     })
                     .schedule(DRAIN_MILLIS);
         }
@@ -705,7 +704,7 @@ public final class PeerConnectionManager implements AutoCloseable {
         void close() {
             drained.values().removeIf(this::equals);
             slot.peers().remove(bits);
-            count(connection.state().phase(), PathPhase.IDLE);
+            recordPhaseChange(connection.state().phase(), PathPhase.IDLE);
             connection.discardHeld();
             timer.cancel();
             proxy.close();

@@ -26,17 +26,19 @@ import org.jspecify.annotations.Nullable;
  * therefore proportional to the change. An incremental pass covers peers whose netmap entry changed or whose path needs
  * attention. A full pass runs after a change that other peers depend on, or when the system reports an external change.
  *
- * <p>A resync runs every {@link ReconcileScheduler#RESYNC_INTERVAL} regardless. It is a full pass if there is traffic, a
- * connection or a changed setting. An idle node only reads its counters, and runs a full pass every half hour. A busy
- * node whose paths are stable skips most of them too.
+ * <p>A resync runs every {@link ReconcileScheduler#RESYNC_INTERVAL} regardless. An idle node only reads its counters,
+ * and runs a full pass if they have changed, or after half an hour. A node with connections runs one at an interval that
+ * grows with the cluster, because so does its cost.
  *
  * <p>Confined to the reconcile thread, except for {@link #requestFullPass}. Times are monotonic nanoseconds.
  */
 final class ChangedPeerTracker {
     private static final Duration MAX_FULL_PASS_INTERVAL = Duration.ofMinutes(30);
 
-    /** Short enough to notice an overdue handshake before its session expires. */
-    private static final Duration SAMPLED_FULL_PASS_INTERVAL = Duration.ofSeconds(20);
+    /** Bounds the age of the statistics and tunnel reports, which only a full pass updates. */
+    private static final Duration MAX_ACTIVE_FULL_PASS_INTERVAL = Duration.ofSeconds(40);
+
+    private static final Duration FULL_PASS_INTERVAL_PER_MEMBER = Duration.ofMillis(400);
 
     private final AtomicBoolean fullPassRequested = new AtomicBoolean();
     private final Supplier<Optional<ActivityCounters>> counterSource;
@@ -54,7 +56,7 @@ final class ChangedPeerTracker {
     enum Activity {
         /** Nothing; see {@link PathCoordinator#isIdle}. */
         IDLE,
-        /** A read of every peer's entry. */
+        /** A read of their entries. */
         ACTIVE,
         /** Little, because traffic samples reveal which of them need attention; see {@link PathCoordinator#isBusy}. */
         SAMPLED
@@ -71,7 +73,7 @@ final class ChangedPeerTracker {
      * The peers covered by an incremental reconcile pass.
      *
      * @param evaluated the nodes whose paths are evaluated: those that have changed or are unsettled
-     * @param reconciled the leaf peers among them, whose entries are reconciled
+     * @param reconciled those among them that forward nothing, whose entries are reconciled
      * @param removed the members that were replaced or removed since the last pass
      * @param affectsHost whether the packet filter or the DNS names may have changed
      * @param idle whether the netmap is unchanged and no path needs attention
@@ -99,7 +101,8 @@ final class ChangedPeerTracker {
         Netmap before = converged;
         converged = null;
         boolean resync = untilResync(now).isZero();
-        boolean fullPass = fullPassRequested.getAndSet(false) || (resync && needsFullResync(activity, now));
+        boolean fullPass = fullPassRequested.getAndSet(false)
+                || (resync && needsFullResync(activity, current.members().size(), now));
         PeerSubset subset = fullPass || before == null ? null : subset(before, current, self, new HashSet<>(unsettled));
         if (subset == null) {
             lastFullPassNanos = now;
@@ -110,12 +113,14 @@ final class ChangedPeerTracker {
         return subset;
     }
 
-    private boolean needsFullResync(Activity activity, long now) {
-        return switch (activity) {
-            case IDLE -> !isIdle(now);
-            case ACTIVE -> true;
-            case SAMPLED -> changedSinceFullPass || now - lastFullPassNanos >= SAMPLED_FULL_PASS_INTERVAL.toNanos();
-        };
+    private boolean needsFullResync(Activity activity, int members, long now) {
+        if (activity == Activity.IDLE) {
+            return !isIdle(now);
+        }
+        long age = now - lastFullPassNanos;
+        boolean isStable = activity == Activity.SAMPLED && !changedSinceFullPass;
+        return age >= MAX_ACTIVE_FULL_PASS_INTERVAL.toNanos()
+                || (!isStable && age >= members * FULL_PASS_INTERVAL_PER_MEMBER.toNanos());
     }
 
     private boolean isIdle(long now) {
@@ -173,7 +178,7 @@ final class ChangedPeerTracker {
         }
         return new PeerSubset(
                 evaluated,
-                evaluated.filterMembers(member -> !affectsOthers(member, self)),
+                evaluated.filterMembers(member -> !member.id().equals(self.id()) && !current.routesThrough(member)),
                 removed,
                 policyChanged || !onlyKeysChanged,
                 false);

@@ -275,7 +275,11 @@ public final class ReconcileLoop {
     private Duration runPass(Netmap netmap, Member self) throws IOException {
         paths.sampleTraffic(tunnel);
 
-        PeerSubset subset = scope.next(netmap, self, paths.takeUnsettled(netmap), activity(), clock.nanoTime());
+        long now = clock.nanoTime();
+        ChangedPeerTracker.Activity activity = activity();
+        Set<NodeId> unsettled =
+                paths.takeUnsettled(netmap, scope.untilResync(now).isZero(), clock.instant());
+        PeerSubset subset = scope.next(netmap, self, unsettled, activity, now);
         if (subset != null && subset.idle()) {
             paths.reportRelayChange(clock.instant());
             // Another program may have rewritten the hosts file.

@@ -122,7 +122,7 @@ final class PathSelectorTest implements PeerConnectionManager.Listener {
     }
 
     @Override
-    public void onConnectionChange(NodeId peer, boolean urgent) {
+    public void onConnectionChange(NodeId peer, PeerConnectionManager.Urgency urgency) {
         changed.complete(peer);
         listenerMayReturn.join();
     }

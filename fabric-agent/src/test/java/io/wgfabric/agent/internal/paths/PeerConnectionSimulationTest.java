@@ -324,11 +324,12 @@ class PeerConnectionSimulationTest {
         }
     }
 
-    @Test
-    void busyNodesWakeWithOneCheckEach() {
+    @ParameterizedTest
+    @ValueSource(ints = {1, 20})
+    void busyNodesWakeWithOneCheckEach(int delayMillis) {
         SimulatedTunnel tunnel = tunnel(Network.OPEN, 1);
         tunnel.samplesTraffic = true;
-        tunnel.directDelay = 1;
+        tunnel.directDelay = delayMillis;
         tunnel.a.send();
         tunnel.run(60_000);
         assertEquals(Set.of(1), tunnel.b.received.keySet());

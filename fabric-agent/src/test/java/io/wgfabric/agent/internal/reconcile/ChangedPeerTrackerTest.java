@@ -34,6 +34,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests which peers a reconcile pass covers after a change. Nodes join in numerical order. */
@@ -261,24 +262,28 @@ class ChangedPeerTrackerTest {
         assertNull(resync(netmap), "full pass expected when the counters are unavailable");
     }
 
-    @Test
-    void activeConnectionIsReadOnEveryResync() {
-        Netmap netmap = idleMeshOf(100);
-
-        assertNull(resync(netmap, false));
+    @ParameterizedTest
+    @CsvSource({"10,24", "30,8", "100,3", "1000,3"})
+    void activeNodeRunsFewerFullPassesInALargerCluster(int size, int inTwoMinutes) {
+        Netmap netmap = idleMeshOf(size);
+        int fullPasses = 0;
+        for (int round = 0; round < 24; round++) {
+            fullPasses += resync(netmap, false) == null ? 1 : 0;
+        }
+        assertEquals(inTwoMinutes, fullPasses);
         assertTrue(Objects.requireNonNull(scope.next(netmap, self, Set.of(), Activity.ACTIVE, now + SECOND))
                 .idle());
     }
 
     @Test
     void busyNodeSkipsFullPassesWhileItsPathsAreStable() {
-        Netmap netmap = idleMeshOf(100);
+        Netmap netmap = idleMeshOf(10);
         List<Boolean> full = new ArrayList<>();
-        for (int i = 0; i < 6; i++) {
+        for (int i = 0; i < 10; i++) {
             now += ReconcileScheduler.RESYNC_INTERVAL.toNanos();
-            full.add(scope.next(netmap, self, i == 4 ? Set.of(self.id()) : Set.of(), Activity.SAMPLED, now) == null);
+            full.add(scope.next(netmap, self, i == 8 ? Set.of(self.id()) : Set.of(), Activity.SAMPLED, now) == null);
             scope.markConverged(netmap);
         }
-        assertEquals(List.of(false, false, false, true, false, true), full);
+        assertEquals(List.of(false, false, false, false, false, false, false, true, false, true), full);
     }
 }

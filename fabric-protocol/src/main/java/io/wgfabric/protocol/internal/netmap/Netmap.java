@@ -229,6 +229,11 @@ public record Netmap(
         return topology == Topology.HUB;
     }
 
+    /** Returns whether packets for addresses other than its own may be sent to a member. */
+    public boolean routesThrough(Member member) {
+        return !member.isLeafPeer() && (isHubAndSpoke() || member.routes() != null || member.gateway() != null);
+    }
+
     /** Returns whether a member has tunnels only to the hubs. */
     public boolean isSpoke(Member member) {
         return isHubAndSpoke() && !member.isHub();
