@@ -197,8 +197,8 @@ public final class FabricCluster implements AutoCloseable {
     }
 
     /**
-     * Waits until all running nodes can ping each other. Returns an incomplete result after 90 s plus 0.1 s per
-     * directed pair.
+     * Waits until all running nodes can ping each other. Returns an incomplete result after 90 s plus 3 s per
+     * node.
      */
     public MeshReachability awaitMesh() {
         return driver.awaitMesh();

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.net.Address;
 import io.wgfabric.lab.DemoClusterScenarios;
 import io.wgfabric.scale.report.LoadTestReport;
 import io.wgfabric.scale.report.NodeTimelineEvent.EventType;
@@ -23,9 +22,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -57,7 +54,6 @@ final class ClusterScaleTest {
     private static final int LATE_PEERS = Integer.getInteger("fabric.late", 10);
     private static final Duration IDLE_DURATION = Duration.ofSeconds(Integer.getInteger("fabric.idle.seconds", 60));
     private static final int REPEATS = Integer.getInteger("fabric.repeats", 3);
-    private static final int GROUP_SIZE = 12;
 
     private static final String FAILOVER = "leader killed → token created";
     private static final String ROTATION = "key rotation: request → both new keys on all nodes";
@@ -89,7 +85,7 @@ final class ClusterScaleTest {
         Duration start = report.elapsed();
         List<NodeDriver> peers = cluster.addPeers(PEERS);
         Duration joinedAt = report.elapsed();
-        MeshReachability mesh = assertFullMesh();
+        MeshReachability mesh = assertFullMesh("after all nodes joined", MANAGERS + PEERS);
         Duration meshedAt = report.elapsed();
         peers.forEach(peer -> recordJoin("join", peer));
         double joinSeconds = seconds(joinedAt.minus(start));
@@ -130,7 +126,7 @@ final class ClusterScaleTest {
         report.recordEvent(start.plus(elapsed), kind, peer.name());
     }
 
-    private MeshReachability assertFullMesh() {
+    private MeshReachability assertFullMesh(String phase, int expectedNodes) {
         MeshReachability mesh = cluster.awaitMesh();
         List<String> names = List.copyOf(mesh.nodes().keySet());
         ReachabilityMatrix.Builder matrix = ReachabilityMatrix.builder(names);
@@ -141,28 +137,11 @@ final class ClusterScaleTest {
                 }
             }
         }
-        report.addReachability("after all nodes joined", matrix.build());
+        report.addReachability(phase, matrix.build());
         assertTrue(mesh.requireComplete().hasUniqueAddresses(), mesh.nodes()::toString);
-        assertEquals(MANAGERS + PEERS, names.size());
+        assertEquals(expectedNodes, names.size());
         System.out.println(mesh);
         return mesh;
-    }
-
-    /** Checks every peer against the managers and a group of older and newer peers. All pairs would take minutes. */
-    private void assertGroupsConnected(int expectedNodes) {
-        List<NodeDriver> running = cluster.runningNodes();
-        int groups = (running.size() + GROUP_SIZE - 1) / GROUP_SIZE;
-        Set<Address> addresses = new HashSet<>();
-        for (int group = 0; group < groups; group++) {
-            int remainder = group;
-            List<NodeDriver> members = running.stream()
-                    .filter(node -> node.isManager() || running.indexOf(node) % groups == remainder)
-                    .toList();
-            MeshReachability mesh = cluster.awaitMesh(members).requireComplete();
-            System.out.println(mesh);
-            mesh.nodes().values().forEach(addresses::addAll);
-        }
-        assertEquals(2 * expectedNodes, addresses.size(), "each node must have its own IPv4 and IPv6 address");
     }
 
     @Test
@@ -193,13 +172,15 @@ final class ClusterScaleTest {
             Duration killedAt = report.elapsed();
             List<NodeDriver> latePeers = cluster.addPeers(LATE_PEERS);
             Duration joinedAt = report.elapsed();
-            assertGroupsConnected(MANAGERS - 1 + PEERS + LATE_PEERS);
+            assertFullMesh("while " + leader.name() + " was down", MANAGERS - 1 + PEERS + LATE_PEERS);
             report.addEntry("times", "late peers joined", seconds(joinedAt.minus(killedAt)), "s");
             latePeers.forEach(peer -> recordJoin("join after leader crash", peer));
             assertEquals(0, pings.measureDuring(() -> {}).lost(), "packets lost during the leader crash");
             restart(leader);
         }
-        assertGroupsConnected(MANAGERS + PEERS + LATE_PEERS);
+        Duration recoveryTime = assertFullMesh("after the old leader restarted", MANAGERS + PEERS + LATE_PEERS)
+                .elapsed();
+        report.addEntry("times", "full mesh after the old leader restarted", seconds(recoveryTime), "s");
         System.out.println("State of all managers: " + cluster.awaitConsistentState());
         for (int round = 1; round < REPEATS; round++) {
             restart(killLeader());
@@ -276,7 +257,7 @@ final class ClusterScaleTest {
         TestClusterException rejection = assertThrows(TestClusterException.class, () -> cluster.addPeer(token));
         assertTrue(rejection.message().contains("was revoked"), rejection.message());
         assertEquals(nodeIds, cluster.runCliJson("node", "list").findValuesAsString("id"));
-        assertGroupsConnected(MANAGERS + PEERS + LATE_PEERS + REPEATS);
+        assertFullMesh("at the end", MANAGERS + PEERS + LATE_PEERS + REPEATS);
     }
 
     private static double seconds(Duration duration) {

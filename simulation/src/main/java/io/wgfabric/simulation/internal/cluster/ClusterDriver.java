@@ -553,14 +553,10 @@ public final class ClusterDriver implements AutoCloseable {
         return ready ? "revision %s, digest %.12s".formatted(status.path("revision"), digest) : "";
     }
 
-    /** Waits until all running nodes can ping each other. Among 100 nodes on two CPUs, this takes several minutes. */
+    /** Waits until all running nodes can ping each other. The timeout is 90 s plus 3 s per node. */
     public MeshReachability awaitMesh() {
-        return awaitMesh(runningNodes());
-    }
-
-    /** Waits until these nodes can ping each other. The timeout is 90 s plus 0.1 s per directed pair. */
-    public MeshReachability awaitMesh(List<NodeDriver> group) {
-        return MeshProber.await(group, TIMEOUT.plusMillis(100L * group.size() * group.size()));
+        List<NodeDriver> running = runningNodes();
+        return MeshProber.await(running, TIMEOUT.plusSeconds(3L * running.size()));
     }
 
     /** Returns the directory that contains the node logs. Container logs are written only by {@link #close}. */
