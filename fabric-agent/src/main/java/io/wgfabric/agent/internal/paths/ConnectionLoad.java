@@ -31,7 +31,7 @@ final class ConnectionLoad {
     private static final int BURST_CONNECTIONS = 6;
 
     private final IntSupplier peerCount;
-    private final Runnable onChecksResume;
+    private final Runnable onChange;
     private int activeCount;
     private int connectingCount;
     /** Bit N is set if there was traffic N polls ago. */
@@ -48,10 +48,10 @@ final class ConnectionLoad {
         SAMPLES
     }
 
-    /** @param onChecksResume runs when the node stops being busy */
-    ConnectionLoad(IntSupplier peerCount, Runnable onChecksResume) {
+    /** @param onChange runs when {@link #monitoring} has changed */
+    ConnectionLoad(IntSupplier peerCount, Runnable onChange) {
         this.peerCount = peerCount;
-        this.onChecksResume = onChecksResume;
+        this.onChange = onChange;
     }
 
     /** Returns how the connections are monitored now. Thread-safe. */
@@ -73,14 +73,15 @@ final class ConnectionLoad {
 
     private void selectMonitoring() {
         int readCost = READ_COST + peerCount.getAsInt() / PEERS_PER_READ_COST;
-        if (activeCount >= POLL_COST + readCost * Integer.bitCount(history) / HISTORY_LENGTH) {
-            monitoring = Monitoring.SAMPLES;
-            return;
+        int samplingCost = POLL_COST + readCost * Integer.bitCount(history) / HISTORY_LENGTH;
+        Monitoring before = monitoring;
+        if (activeCount < POLL_COST) {
+            monitoring = Monitoring.CHECKS;
+        } else {
+            monitoring = activeCount < samplingCost ? Monitoring.CHECKS_AND_POLLS : Monitoring.SAMPLES;
         }
-        boolean wasBusy = monitoring == Monitoring.SAMPLES;
-        monitoring = activeCount >= POLL_COST ? Monitoring.CHECKS_AND_POLLS : Monitoring.CHECKS;
-        if (wasBusy) {
-            onChecksResume.run();
+        if (monitoring != before) {
+            onChange.run();
         }
     }
 

@@ -45,12 +45,6 @@ import org.jspecify.annotations.Nullable;
 public final class PathCoordinator implements PeerConnectionManager.Listener {
     private static final Logger LOGGER = System.getLogger(PathCoordinator.class.getName());
 
-    /**
-     * The cluster size above which routine changes wait for the next resync. Even a pass for one peer has WireGuard list all of
-     * them, which then costs more than waking the pair.
-     */
-    private static final int LARGE_CLUSTER = 20;
-
     /** A report with more sessions changes all the time, and takes longer to store than the rest of a pass. */
     private static final int MAX_SESSIONS_STORED_AT_ONCE = 5;
 
@@ -74,7 +68,6 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
     private volatile Runnable relayListener = () -> {};
     private volatile @Nullable PeerConnectionManager connections;
     private volatile boolean isRotating;
-    private volatile boolean isLargeCluster;
 
     /** The report in the data directory; null if there is none. */
     private @Nullable PathReport stored;
@@ -231,7 +224,7 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
 
     /** Returns whether all paths stay as they are until there is traffic or the netmap changes. */
     public boolean isIdle() {
-        return active.isEmpty() && deferred.isEmpty() && !hubs.isPinging() && portSharingError.isEmpty();
+        return active.isEmpty() && deferred.isEmpty() && !hubs.isPinging();
     }
 
     /** Returns the delay before the next selection, if a path needs one before the next periodic pass. */
@@ -286,11 +279,13 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
      */
     public Set<NodeId> takeUnsettled(Netmap netmap, boolean isResync, Instant now) {
         isRotating = netmap.isRotating();
-        isLargeCluster = netmap.members().size() > LARGE_CLUSTER;
+
         Set<NodeId> peers = active.unsettled();
         drain(changed, peers);
-        if (isResync) {
+        if (isResync || !peers.isEmpty()) {
             drain(deferred, peers);
+        }
+        if (isResync) {
             // Samples reveal when a connection goes idle, but not whether its session has been renewed.
             peers.addAll(isBusy() ? active.dueForHandshake(now) : active.peers());
         }
@@ -395,7 +390,7 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
 
     @Override
     public void onConnectionChange(NodeId peer, Urgency urgency) {
-        if (urgency == Urgency.ROUTINE && isLargeCluster && !isRotating) {
+        if (urgency == Urgency.ROUTINE && !isRotating) {
             deferred.add(peer);
             return;
         }
@@ -405,6 +400,11 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
         } else {
             scheduler.wakeSoon();
         }
+    }
+
+    @Override
+    public void onMonitoringChange() {
+        scheduler.wakeSoon();
     }
 
     @Override

@@ -61,6 +61,14 @@ public record PathReport(
                 .findFirst();
     }
 
+    /** Returns the connections about which an operator should learn at once: those that are relayed or unreachable. */
+    public List<Connection> impaired() {
+        return connections.stream()
+                .filter(connection ->
+                        connection.phase() == PathPhase.RELAYED || connection.phase() == PathPhase.UNREACHABLE)
+                .toList();
+    }
+
     /** Returns the protocol with which this node reaches a relay. */
     public TunnelStatus.Transport transportTo(NodeId relay) {
         boolean tls = relays.stream()

@@ -14,7 +14,6 @@ import io.wgfabric.protocol.internal.crypto.PrivateKey;
 import io.wgfabric.protocol.internal.relay.CheckEnvelope;
 import io.wgfabric.protocol.internal.relay.StunMessage;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -42,8 +41,6 @@ final class PeerConnection {
 
     /** How long a connecting node puts off the relays once it has heard the peer on a direct path. */
     private static final long DIRECT_GRACE_MILLIS = 500;
-    /** The most packets held while connecting, as many as WireGuard holds during a handshake. */
-    private static final int MAX_HELD_PACKETS = 128;
 
     /** The most checks that await a response. The oldest is forgotten first. */
     private static final int MAX_PENDING_CHECKS = 64;
@@ -119,13 +116,12 @@ final class PeerConnection {
     private final NodeId self;
     private final NodeId peer;
     private final Environment environment;
-    private final Semaphore holdBudget;
     private final HandshakeArbiter handshakes;
     private final ReplayGuard replayGuard = new ReplayGuard();
     private final TrafficMeter meter = new TrafficMeter();
     private final PathQualityMonitor quality = new PathQualityMonitor();
     private final Map<Bytes, PendingCheck> pendingChecks = new LinkedHashMap<>();
-    private final List<byte[]> held = new ArrayList<>();
+    private final HeldPackets held;
 
     private volatile Config config;
     private PathState state = PathState.IDLE;
@@ -139,16 +135,12 @@ final class PeerConnection {
     /** The endpoint from which the peer last sent directly. Behind some NATs, it is not among its candidates. */
     private @Nullable Endpoint learned;
 
-    /** The path on which the latest held handshake response has already been sent. */
-    private @Nullable NetworkPath respondedOn;
-
     private boolean hasSentBurst;
     private long peerOverloadedAt = PathState.NEVER;
     /** When the peer last started a handshake, or rejected a stale check, on a direct path. */
     private long heardDirectlyAt = PathState.NEVER;
 
     private int relayTurn;
-    private int heldSentUnverified;
     private @Nullable Bytes initiationSentUnverified;
 
     /** Whether a check of unanswered traffic is outstanding. It is not slowed down by other connections. */
@@ -158,11 +150,12 @@ final class PeerConnection {
 
     /** @param holdBudget one permit for each packet that all connections together may hold */
     PeerConnection(NodeId self, NodeId peer, Config config, Environment environment, Semaphore holdBudget) {
-        this.holdBudget = holdBudget;
+
         this.self = self;
         this.peer = peer;
         this.config = config;
         this.environment = environment;
+        held = new HeldPackets(holdBudget, environment::sendToPeer);
         handshakes = new HandshakeArbiter(self, peer);
     }
 
@@ -229,7 +222,7 @@ final class PeerConnection {
      * end's packets are lost, the peer misses them and reports the failure.
      *
      * @param counters null if they have not changed
-     * @return whether the connection may have to wake, for which it must {@link #observe} the whole entry
+     * @return whether the connection must {@link #observe} the whole entry, because it may have to wake or lacks a session
      */
     boolean onTrafficSample(@Nullable PeerTraffic counters) {
         if (state.phase() == PathPhase.IDLE) {
@@ -239,9 +232,14 @@ final class PeerConnection {
         // After a slow handshake, WireGuard sends its whole queue, which says little about the size of the packets.
         quality.recordSent(hasSentBurst || !isOverloaded() ? sample.sentBytes() : 0, environment.nowMillis());
         hasSentBurst |= state.isConnected() && sample.sentBytes() > PathMtuProber.FLOOR;
-        isUrgent |= sample.becameOneWay() && state.phase() == PathPhase.DIRECT;
+        boolean isInDoubt = sample.becameOneWay() && state.phase() == PathPhase.DIRECT;
+        isUrgent |= isInDoubt;
         handle(sample);
-        return false;
+        return isInDoubt;
+    }
+
+    boolean sendsOneWay() {
+        return meter.sendsOneWay();
     }
 
     void onTimer() {
@@ -320,23 +318,18 @@ final class PeerConnection {
             handshakes.cancel();
         }
         wake();
-        if (state.phase() == PathPhase.CONNECTING && held.size() < MAX_HELD_PACKETS && holdBudget.tryAcquire()) {
-            held.add(ByteBufUtil.getBytes(packet));
-            if (heldSentUnverified > 0) {
+        if (state.phase() == PathPhase.CONNECTING && held.tryHold(packet)) {
+            if (held.hasSentUnverified()) {
                 sendUnverified();
             } else if (type == WireGuardMessageType.RESPONSE) {
-                // A busy initiator may not answer a check before its handshake expires.
-                respondedOn = sender instanceof NetworkPath.Direct ? sender : null;
-                if (respondedOn != null) {
-                    environment.sendToPeer(respondedOn, packet);
-                }
+                held.sendResponse(packet, sender);
             }
             return;
         }
         // A packet that cannot be held has nothing to lose on an unverified path.
         NetworkPath path = state.isConnected() ? state.path() : unverifiedPath();
         if (path != null) {
-            sendHeldUnverified(path);
+            held.sendUnverified(path);
             environment.sendToPeer(path, packet);
         }
     }
@@ -453,7 +446,7 @@ final class PeerConnection {
             perform(transition.actions());
         }
         if (before.phase() == PathPhase.CONNECTING && state.phase() != PathPhase.CONNECTING) {
-            releaseHeld();
+            held.release(state.path());
         }
         if (state.phase() == PathPhase.IDLE) {
             pendingChecks.clear();
@@ -563,7 +556,7 @@ final class PeerConnection {
         }
     }
 
-    /** Sends each packet once, and keeps it for a verified path. WireGuard discards duplicates. */
+    /** Sends what is waiting for a path to the peer's most likely endpoint. */
     private void sendUnverified() {
         NetworkPath path = unverifiedPath();
         if (path == null) {
@@ -574,13 +567,7 @@ final class PeerConnection {
             initiationSentUnverified = initiation;
             environment.sendToPeer(path, Unpooled.wrappedBuffer(initiation.toArray()));
         }
-        sendHeldUnverified(path);
-    }
-
-    private void sendHeldUnverified(NetworkPath path) {
-        for (; heldSentUnverified < held.size(); heldSentUnverified++) {
-            environment.sendToPeer(path, Unpooled.wrappedBuffer(held.get(heldSentUnverified)));
-        }
+        held.sendUnverified(path);
     }
 
     /** Returns the direct path that is most likely to work without the peer's agent, or null. */
@@ -592,23 +579,8 @@ final class PeerConnection {
         return endpoint == null ? null : new NetworkPath.Direct(endpoint);
     }
 
-    private void releaseHeld() {
-        NetworkPath path = state.path();
-        if (path != null) {
-            boolean responded = path.equals(respondedOn);
-            held.stream()
-                    .map(Unpooled::wrappedBuffer)
-                    .filter(packet -> !responded || WireGuardMessageType.of(packet) != WireGuardMessageType.RESPONSE)
-                    .forEach(packet -> environment.sendToPeer(path, packet));
-        }
-        discardHeld();
-    }
-
     void discardHeld() {
-        holdBudget.release(held.size());
-        held.clear();
-        respondedOn = null;
-        heldSentUnverified = 0;
+        held.release(null);
     }
 
     private @Nullable Bytes checkKey() {

@@ -90,15 +90,21 @@ public final class PeerConnectionManager implements AutoCloseable {
     public enum Urgency {
         /** Packets are lost until WireGuard is reconfigured. */
         IMMEDIATE,
-        /** A path is in doubt, or is not direct. */
+        /** Only a pass can tell whether WireGuard agrees with the connection. */
         SOON,
-        /** A direct connection has woken or gone idle. WireGuard finds that path by itself, so no packet waits for the pass. */
+        /**
+         * No packet waits for the pass, because WireGuard moves to a direct path by itself. Such changes are left to the next
+         * resync: even a pass for one peer has WireGuard list all of them, which costs more than waking the pair.
+         */
         ROUTINE
     }
 
     /** Receives changes on the event loop, so it must not block. */
     public interface Listener {
         void onConnectionChange(NodeId peer, Urgency urgency);
+
+        /** Reports that the {@link TrafficPoller} may have to start. */
+        void onMonitoringChange();
 
         void onRelayChange();
     }
@@ -120,8 +126,8 @@ public final class PeerConnectionManager implements AutoCloseable {
     private final UdpEventLoop loop;
     private final Set<Integer> reservedPorts;
     private final Map<InterfaceSlot, Slot> slots = new EnumMap<>(InterfaceSlot.class);
-    private final ConnectionLoad load = new ConnectionLoad(
-            () -> slot(InterfaceSlot.MAIN).peers().size(), () -> forEachConnection(PeerConnection::scheduleTimer));
+    private final ConnectionLoad load =
+            new ConnectionLoad(() -> slot(InterfaceSlot.MAIN).peers().size(), this::onMonitoringChange);
     private final RelayClient relays;
     private final UdpEventLoop.Timer announcements;
     private final Semaphore holdBudget = new Semaphore(MAX_HELD_PACKETS);
@@ -264,6 +270,11 @@ public final class PeerConnectionManager implements AutoCloseable {
         return load.monitoring();
     }
 
+    private void onMonitoringChange() {
+        forEachConnection(PeerConnection::scheduleTimer);
+        listener.onMonitoringChange();
+    }
+
     private void recordPhaseChange(PathPhase before, PathPhase after) {
         load.recordPhaseChange(before, after);
         if (load.isInBurst() && UdpEventLoop.nowMillis() - loadSampledAt >= LOAD_SAMPLE_MILLIS) {
@@ -293,7 +304,7 @@ public final class PeerConnectionManager implements AutoCloseable {
         for (Peer peer : slot(InterfaceSlot.MAIN).peers().values()) {
             if (peer.connection.onTrafficSample(
                     sample.get(peer.connection.config().peerKey()))) {
-                listener.onConnectionChange(peer.node, Urgency.ROUTINE);
+                listener.onConnectionChange(peer.node, peer.routineUrgency());
             }
         }
     }
@@ -527,7 +538,7 @@ public final class PeerConnectionManager implements AutoCloseable {
                     && !new NetworkPath.Direct(current).equals(state.path());
             if (roamedAway && nowMillis() - correctedAt >= MIN_CORRECTION_INTERVAL_MILLIS) {
                 correctedAt = nowMillis();
-                listener.onConnectionChange(node, state.isConnected() ? Urgency.IMMEDIATE : Urgency.ROUTINE);
+                listener.onConnectionChange(node, state.isConnected() ? Urgency.IMMEDIATE : routineUrgency());
             }
         }
 
@@ -673,17 +684,22 @@ public final class PeerConnectionManager implements AutoCloseable {
             }
         }
 
-        private static Urgency urgency(PathState before, PathState after, PathEvent event) {
-            if (after.phase() == PathPhase.IDLE || after.phase() == PathPhase.CONNECTING) {
+        private Urgency urgency(PathState before, PathState after, PathEvent event) {
+            if (after.phase() == PathPhase.CONNECTING && !after.isSuspect()) {
                 return Urgency.ROUTINE;
+            }
+            if (after.phase() == PathPhase.IDLE || (after.phase() == PathPhase.DIRECT && before.path() == null)) {
+                return routineUrgency();
             }
             boolean leavesDirect = before.path() instanceof NetworkPath.Direct
                     && !before.path().equals(after.path());
             // After a read of the counters, the connection only follows WireGuard.
-            if (leavesDirect && !(event instanceof PathEvent.CountersRead)) {
-                return Urgency.IMMEDIATE;
-            }
-            return after.phase() == PathPhase.DIRECT && before.path() == null ? Urgency.ROUTINE : Urgency.SOON;
+            return leavesDirect && !(event instanceof PathEvent.CountersRead) ? Urgency.IMMEDIATE : Urgency.SOON;
+        }
+
+        /** A pass can wait only while samples would reveal that packets are lost. */
+        Urgency routineUrgency() {
+            return samplesTraffic() && !connection.sendsOneWay() ? Urgency.ROUTINE : Urgency.SOON;
         }
 
         /**

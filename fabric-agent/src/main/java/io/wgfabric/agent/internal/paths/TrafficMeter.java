@@ -51,8 +51,7 @@ final class TrafficMeter {
     PathEvent.TrafficSampled sample(@Nullable PeerTraffic counters) {
         PeerTraffic current = counters == null ? reported : counters;
         long sent = current.sentBytes() - sampled.sentBytes();
-        boolean isUnanswered =
-                sent > WireGuardMessageType.KEEPALIVE_BYTES && current.receivedBytes() == sampled.receivedBytes();
+        boolean isUnanswered = isUnanswered(current);
         var event = new PathEvent.TrafficSampled(hasUnreportedTraffic(current), sent, isUnanswered && !sendsOneWay);
         sendsOneWay = isUnanswered;
         sampled = current;
@@ -62,9 +61,14 @@ final class TrafficMeter {
 
     /** Takes a sample of an idle connection. Returns whether it shows traffic, which {@link #observe} will then report. */
     boolean sampleIdle(PeerTraffic current) {
+        sendsOneWay = isUnanswered(current);
         sampled = current;
-        sendsOneWay = false;
         return hasUnreportedTraffic(current);
+    }
+
+    private boolean isUnanswered(PeerTraffic current) {
+        return current.sentBytes() - sampled.sentBytes() > WireGuardMessageType.KEEPALIVE_BYTES
+                && current.receivedBytes() == sampled.receivedBytes();
     }
 
     private boolean hasUnreportedTraffic(PeerTraffic current) {

@@ -59,7 +59,9 @@ final class ChangedPeerTracker {
         /** A read of their entries. */
         ACTIVE,
         /** Little, because traffic samples reveal which of them need attention; see {@link PathCoordinator#isBusy}. */
-        SAMPLED
+        SAMPLED,
+        /** A full pass, which retries a failed step or reports a change to the managers. */
+        OUT_OF_DATE
     }
 
     /** A sample of the counters that reveal whether this node is idle. They cover packets and the host's resolver. */
@@ -117,10 +119,20 @@ final class ChangedPeerTracker {
         if (activity == Activity.IDLE) {
             return !isIdle(now);
         }
+        if (activity == Activity.OUT_OF_DATE || mayHostHaveChanged()) {
+            return true;
+        }
         long age = now - lastFullPassNanos;
         boolean isStable = activity == Activity.SAMPLED && !changedSinceFullPass;
         return age >= MAX_ACTIVE_FULL_PASS_INTERVAL.toNanos()
                 || (!isStable && age >= members * FULL_PASS_INTERVAL_PER_MEMBER.toNanos());
+    }
+
+    /** Returns whether the host may have changed in a way that no monitor reports. */
+    private boolean mayHostHaveChanged() {
+        return baseline.isEmpty()
+                || !baseline.map(ActivityCounters::resolverVersion)
+                        .equals(counterSource.get().map(ActivityCounters::resolverVersion));
     }
 
     private boolean isIdle(long now) {

@@ -44,6 +44,7 @@ import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.node.WireGuardKeys;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
+import io.wgfabric.protocol.internal.system.SchedulingDelay;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -114,6 +115,8 @@ public final class ReconcileLoop {
 
     /** Whether the last full pass, which alone updates the tunnel reports, found all paths idle. */
     private boolean reportedIdle;
+    /** Whether the {@linkplain PathReport#impaired impaired} connections have changed since that pass. */
+    private boolean hasUnreportedPaths;
 
     /** The cached state of the WireGuard interfaces, excluding peers; null if it must be read again. */
     private @Nullable ObservedWireGuardState cachedLinks;
@@ -304,12 +307,16 @@ public final class ReconcileLoop {
     }
 
     private ChangedPeerTracker.Activity activity() {
-        if (partialFailure() == null && paths.isBusy()) {
+        boolean hasFailed =
+                partialFailure() != null || !paths.portSharingError().isEmpty();
+        // A starved node does not send its tunnel reports early, so it need not update them early.
+        if (hasFailed || (hasUnreportedPaths && !SchedulingDelay.PROCESS.isStarved())) {
+            return ChangedPeerTracker.Activity.OUT_OF_DATE;
+        }
+        if (paths.isBusy()) {
             return ChangedPeerTracker.Activity.SAMPLED;
         }
-        return partialFailure() == null && paths.isIdle() && reportedIdle
-                ? ChangedPeerTracker.Activity.IDLE
-                : ChangedPeerTracker.Activity.ACTIVE;
+        return paths.isIdle() && reportedIdle ? ChangedPeerTracker.Activity.IDLE : ChangedPeerTracker.Activity.ACTIVE;
     }
 
     /** Reads the WireGuard state of the peers in the subset. Reads all peers if it is null, or during a key rotation. */
@@ -365,7 +372,11 @@ public final class ReconcileLoop {
                     .collect(Collectors.toSet());
             boolean affectsOthers =
                     paths.select(pathInput(pass), subset.evaluated().members(), departed);
-            return affectsOthers ? selectPaths(observe(netmap, pass.self(), null)) : pass;
+            var managers = new InterfaceSnapshot(subset.evaluated(), pass.actual(), pass.now()).managerAddresses();
+            roaming.addManagers(managers);
+            return affectsOthers || roaming.hasManagerMoved(managers)
+                    ? selectPaths(observe(netmap, pass.self(), null))
+                    : pass;
         }
         rotator.advance(pass.self(), pass.actual());
         pskCache.sync(netmap, pass.self());
@@ -517,7 +528,9 @@ public final class ReconcileLoop {
         Netmap netmap = pass.netmap();
         boolean full = pass.isFull();
         ReconcileStatus before = reporter.status();
+        List<PathReport.Connection> impaired = paths.lastReport().impaired();
         PathReport connections = paths.report(pass.now(), /* mayDefer= */ !full);
+        hasUnreportedPaths = !full && (hasUnreportedPaths || !impaired.equals(connections.impaired()));
         PeerStats stats = full
                 ? PeerStats.of(netmap, pass.self(), paths.hub(), connections, pass.actual(), pass.now())
                 : before.stats();

@@ -6,6 +6,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Address;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +28,7 @@ public final class RoamingDetector {
     private final Supplier<Set<Address>> sourceLookup;
     private Set<Address> sources = Set.of();
     private @Nullable Set<Address> addresses;
-    private Map<NodeId, Address> managers = Map.of();
+    private Map<NodeId, Address> managers = new HashMap<>();
     private Instant announceUntil = Instant.MIN;
 
     /** What a change of addresses affects. */
@@ -54,7 +55,7 @@ public final class RoamingDetector {
                 .collect(Collectors.toCollection(HashSet::new));
         boolean sourceChanged = (hostMoved || isAnnouncing(now)) && !sources.equals(previous);
         addresses = localAddresses;
-        managers = managerAddresses;
+        managers = new HashMap<>(managerAddresses);
         if (!managerMoved && !hostMoved && !sourceChanged) {
             // Connections keep the address with which they were opened, even if the route changes.
             sources.addAll(previous);
@@ -62,6 +63,11 @@ public final class RoamingDetector {
         }
         announceUntil = now.plus(ANNOUNCE_PERIOD);
         return managerMoved || sourceChanged || sources.isEmpty() ? Change.MANAGER_CONNECTIONS : Change.PEER_PATHS;
+    }
+
+    /** Records the addresses of the managers that had none in the last {@link #update}, because their tunnels were idle. */
+    public void addManagers(Map<NodeId, Address> managerAddresses) {
+        managerAddresses.forEach(managers::putIfAbsent);
     }
 
     /** Returns whether the address of any of these managers has changed since the last {@link #update}. */

@@ -7,10 +7,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class ConnectionLoadTest {
-    private int resumptions;
+    private int changes;
 
     private ConnectionLoad load(int peers, int active) {
-        var load = new ConnectionLoad(() -> peers, () -> resumptions++);
+        var load = new ConnectionLoad(() -> peers, () -> changes++);
         for (int i = 0; i < active; i++) {
             load.recordPhaseChange(PathPhase.IDLE, PathPhase.DIRECT);
         }
@@ -39,12 +39,12 @@ class ConnectionLoadTest {
     }
 
     @Test
-    void resumesChecksWheneverSamplesStop() {
+    void reportsEachChangeOnce() {
         ConnectionLoad load = load(100, 4);
         poll(load, true);
-        assertEquals(1, resumptions);
+        assertEquals(2, changes);
         poll(load, false);
         load.recordPhaseChange(PathPhase.DIRECT, PathPhase.IDLE);
-        assertEquals(2, resumptions);
+        assertEquals(4, changes);
     }
 }

@@ -128,6 +128,9 @@ final class PathSelectorTest implements PeerConnectionManager.Listener {
     }
 
     @Override
+    public void onMonitoringChange() {}
+
+    @Override
     public void onRelayChange() {}
 
     private void session(Member peer, long bytes) {

@@ -2,6 +2,7 @@ package io.wgfabric.agent.internal.reconcile;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -285,5 +286,15 @@ class ChangedPeerTrackerTest {
             scope.markConverged(netmap);
         }
         assertEquals(List.of(false, false, false, false, false, false, false, true, false, true), full);
+    }
+
+    @Test
+    void failureOrResolverChangeDoesNotWaitForTheLongerInterval() {
+        Netmap netmap = idleMeshOf(100);
+        assertNotNull(resync(netmap, false));
+        counters = Optional.of(new ActivityCounters(new InterfaceCounters(7, 9, 1_000), 1));
+        assertNull(resync(netmap, false));
+        now += ReconcileScheduler.RESYNC_INTERVAL.toNanos();
+        assertNull(scope.next(netmap, self, Set.of(), Activity.OUT_OF_DATE, now));
     }
 }
