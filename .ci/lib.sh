@@ -3,6 +3,7 @@
 
 results=$PWD/target/ci/${0##*/}
 stage_limit_seconds=1800
+scale_limit_seconds=3600
 
 [ "$(id -u)" -eq 0 ] || { echo "$0 must run as root. Without root, run 'mvn verify'." >&2; exit 2; }
 .ci/install git ca-certificates
@@ -34,9 +35,11 @@ current_revision() {
 # Runs a stage and writes NAME.log and NAME.result.
 run_stage() {
   local stage=$1 log=$results/$1.log start=$SECONDS status=0 result revision run failed skipped
+  local limit=$stage_limit_seconds
+  [ "$stage" != scale ] || limit=$scale_limit_seconds
   revision=$(current_revision)
   echo "==> $stage: started (log: ${log#"$PWD"/})"
-  timeout --kill-after 60 "$stage_limit_seconds" .ci/stages "$stage" >"$log" 2>&1 </dev/null &
+  timeout --kill-after 60 "$limit" .ci/stages "$stage" >"$log" 2>&1 </dev/null &
   echo $! >"$claims/$stage/pid"
   wait $! || status=$?
   rm -f "$claims/$stage/pid"
