@@ -1,11 +1,9 @@
 package io.wgfabric.agent.internal;
 
 import io.wgfabric.agent.internal.paths.PathCoordinator;
-import io.wgfabric.agent.internal.paths.PathReport;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.NetmapDelta;
-import io.wgfabric.protocol.internal.storage.IdentityStore;
 import io.wgfabric.protocol.internal.udp.UdpEventLoop;
 import io.wgfabric.protocol.internal.wire.JoinRequest;
 import io.wgfabric.protocol.internal.wire.JoinResponse;
@@ -29,12 +27,11 @@ public final class StartupClassPreloader extends Thread {
 
     @Override
     public void run() {
-        // The order is that of first use. The main thread starts with the logger, which makes the JVM open every JAR.
-        Json.warmUp(IdentityStore.Identity.class);
+        // Creating the first logger makes the JVM open every JAR.
+        System.getLogger(StartupClassPreloader.class.getName()).isLoggable(System.Logger.Level.INFO);
         try {
-            CertificateFactory.getInstance("X.509");
             KeyFactory.getInstance("EC");
-
+            Ed25519.precompute();
             if (joining) {
                 SSLContext tls = SSLContext.getInstance("TLSv1.3");
                 tls.init(null, new TrustManager[0], null);
@@ -45,8 +42,7 @@ public final class StartupClassPreloader extends Thread {
             }
             Json.warmUp(Netmap.class);
             Json.warmUp(NetmapDelta.class);
-            Json.warmUp(PathReport.class);
-            Ed25519.precompute();
+            CertificateFactory.getInstance("X.509");
             UdpEventLoop.warmUp();
             PathCoordinator.warmUp();
         } catch (GeneralSecurityException e) {
