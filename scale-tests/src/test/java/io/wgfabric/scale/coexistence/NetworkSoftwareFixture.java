@@ -158,6 +158,8 @@ public enum NetworkSoftwareFixture {
                 $VPN >/etc/ipsec.conf
             echo ': PSK "of a laboratory"' >/etc/ipsec.secrets
             ipsec start
+            # The client does not retry if the server rejects it for lack of a connection.
+            until ipsec statusall | grep -q "vpn:"; do sleep 0.2; done
             """,
             """
             cp $LAB/strongswan.conf /etc/strongswan.conf

@@ -17,6 +17,12 @@ import org.junit.jupiter.api.Test;
 /** Tests nodes that have enough active peers to rely on WireGuard's counters instead of checks. */
 @Tag("roaming")
 final class BusyNodeFailoverTest extends NamespaceTestBase {
+    private static final String PAIR_RULE =
+            "table inet lab-pair { chain c { type filter hook forward priority 0; ip saddr %s ip daddr %s %s; }; }";
+
+    /** A pause in the traffic that stops the samples, but leaves the pairs active. */
+    private static final Duration PAUSE = Duration.ofSeconds(3);
+
     private final List<NodeDriver> peers = cluster.addPeers(7);
     private final NodeDriver a = peers.get(0);
     private final NodeDriver b = peers.get(1);
@@ -35,10 +41,9 @@ final class BusyNodeFailoverTest extends NamespaceTestBase {
                                 Path.of(node.host().newTempPath()),
                                 ExternalCommandRunner.args("fping", "-l", "-p500", addresses)))
                 .toList();
-        String rule =
-                "table inet lab-pair { chain c { type filter hook forward priority 0; ip saddr %s ip daddr %s %s; }; }";
+
         network.backbone()
-                .nft(rule.formatted(
+                .nft(PAIR_RULE.formatted(
                         a.address(), b.address(), "meta l4proto udp @th,128,64 0xffffffffffffffff counter"));
         await("a direct path", () -> a.isDirect(b) && b.isDirect(a));
         await("the checks to pause", () -> {
@@ -47,12 +52,26 @@ final class BusyNodeFailoverTest extends NamespaceTestBase {
         });
 
         PingStats stats = a.startPing(b.v4())
-                .measureDuring(() -> network.backbone().nft(rule.formatted(a.address(), b.address(), "drop")));
+                .measureDuring(() -> network.backbone().nft(PAIR_RULE.formatted(a.address(), b.address(), "drop")));
         checkLatency("failover of a busy node", 3, stats.longestOutage());
 
         traffic.forEach(Process::destroy);
         await(
                 "all pairs to go idle",
                 () -> a.activeConnections().isEmpty() && b.activeConnections().isEmpty());
+    }
+
+    @Test
+    void failsOverWhenTrafficResumesOnAPathThatFailedInAPause() {
+        NodeDriver sender = peers.get(2);
+        NodeDriver receiver = peers.get(3);
+        Address[] addresses = peers.stream().map(NodeDriver::v4).toArray(Address[]::new);
+        await(
+                "a direct path",
+                () -> sender.reaches(addresses) && receiver.reaches(addresses) && sender.isDirect(receiver));
+        network.backbone().nft(PAIR_RULE.formatted(sender.address(), receiver.address(), "drop"));
+        Await.sleep(PAUSE);
+
+        checkLatency("failover after a pause", 3, sender.machine().awaitPing(receiver.v4()));
     }
 }
