@@ -39,7 +39,7 @@ final class PeerConnection {
     /** How long a peer counts as overloaded after it has said so. Busy nodes exchange no check that would retract it. */
     private static final long OVERLOAD_REPORT_MILLIS = 2 * MAX_CHECK_INTERVAL_MILLIS;
 
-    /** How long a connecting node puts off the relays once it has heard the peer on a direct path. */
+    /** How long a connecting node delays its checks of the relays after a direct message from the peer. */
     private static final long DIRECT_GRACE_MILLIS = 500;
 
     /** The most checks that await a response. The oldest is forgotten first. */
@@ -138,7 +138,7 @@ final class PeerConnection {
     private boolean hasSentBurst;
     private long peerOverloadedAt = PathState.NEVER;
     /** When the peer last started a handshake, or rejected a stale check, on a direct path. */
-    private long heardDirectlyAt = PathState.NEVER;
+    private long directMessageAt = PathState.NEVER;
 
     private int relayTurn;
     private @Nullable Bytes initiationSentUnverified;
@@ -299,7 +299,7 @@ final class PeerConnection {
             // first.
             int round = checks.unanswered();
             boolean waits = round == 1 ? config.fallback() != null : round == 2 || isOverloaded();
-            return Math.max(checks.dueAt(), round == 1 ? heardDirectlyAt + DIRECT_GRACE_MILLIS : PathState.NEVER)
+            return Math.max(checks.dueAt(), round == 1 ? directMessageAt + DIRECT_GRACE_MILLIS : PathState.NEVER)
                     + (waits ? environment.backlogMillis() : 0);
         }
         boolean isProven = state.phase() == PathPhase.DIRECT && checks.unanswered() == 0 && !meter.sendsOneWay();
@@ -371,7 +371,7 @@ final class PeerConnection {
         sender = path;
         if (path instanceof NetworkPath.Direct direct) {
             learned = direct.endpoint();
-            heardDirectlyAt = check.initiation() == null ? heardDirectlyAt : now;
+            directMessageAt = check.initiation() == null ? directMessageAt : now;
         }
 
         Bytes initiation = check.initiation();
@@ -402,7 +402,7 @@ final class PeerConnection {
                     new PendingCheck(
                             request.path(), request.sentAt(), request.initiation(), null, request.probedMtu()));
             replayGuard.continueAfter(response.acknowledged());
-            heardDirectlyAt = path instanceof NetworkPath.Direct ? now : heardDirectlyAt;
+            directMessageAt = path instanceof NetworkPath.Direct ? now : directMessageAt;
 
             sendCheck(request.path(), repeatAs, request.probedMtu(), /* mayRepeat= */ false);
         } else if (response.type() == StunMessage.SUCCESS && request.path().equals(path)) {
