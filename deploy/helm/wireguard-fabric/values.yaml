@@ -20,7 +20,7 @@ manager:
     size: 1Gi
     # Default: the default StorageClass.
     className: ""
-  # The limit covers a 256 MB heap and the JVM's overhead.
+  # The heap can grow to half of the limit.
   resources:
     requests: {cpu: 100m, memory: 256Mi}
     limits: {memory: 640Mi}

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The signed network configuration (netmap) of one node. It comes from a {@link ConfigProvider} or has passed a {@link
- * ConfigVerifier}. It contains no secrets, and lists only the nodes that this node may know: a spoke or a tenant's node
- * does not learn of other spokes. Immutable.
+ * ConfigVerifier}. It contains no secrets, and lists only the nodes that this node may know: an access policy hides the nodes
+ * to which no rule connects it, and a spoke does not learn of other spokes. Immutable.
  */
 public interface NodeConfig {
     /**

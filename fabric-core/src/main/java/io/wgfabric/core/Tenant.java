@@ -11,8 +11,8 @@ import java.util.concurrent.CompletionStage;
 /**
  * A group of peers that can reach each other but can neither see nor reach the peers of other tenants. Thread-safe.
  *
- * <p>Issuing a tenant's first token switches the cluster to the hub-and-spoke topology and adds a rule to the access
- * policy; from then on, traffic that no rule allows is denied. A cluster therefore has at most
+ * <p>Issuing a tenant's first token adds a rule to the access policy. From then on, traffic that no rule allows is
+ * denied. The peers of a tenant connect directly, unless the cluster has the hub topology. A cluster has at most
  * {@value ClusterLimits#MAX_POLICY_RULES} tenants.
  */
 public interface Tenant {
@@ -25,8 +25,7 @@ public interface Tenant {
     /**
      * Issues a join token whose nodes belong to this tenant. See {@link TokenIssuer#issue}.
      *
-     * @throws IllegalArgumentException if the token has a tenant tag or is not for peers (managers and devices are
-     *     visible to all nodes)
+     * @throws IllegalArgumentException if the token has a tenant tag or is not for peers
      */
     CompletionStage<TokenIssuer.IssuedToken> issue(Actor actor, RequestId request, CreateTokenRequest spec);
 

@@ -274,9 +274,8 @@ class NodeJoinPerformanceTest {
                 Map<NodeId, PublishedNetmap> before = allowPort("tcp/80");
                 long signaturesBefore = fabric.keyring().signer().signatureCount();
                 IntSummaryStatistics bytes = allowPort("tcp/443").entrySet().stream()
-                        .flatMap(entry -> Stream.ofNullable(entry.getValue()
-                                .deltaSince(before.getOrDefault(entry.getKey(), entry.getValue())
-                                        .stateVersion())))
+                        .flatMap(entry -> Stream.ofNullable(
+                                entry.getValue().deltaFrom(before.getOrDefault(entry.getKey(), entry.getValue()))))
                         .mapToInt(delta -> delta.line().length)
                         .summaryStatistics();
                 long signatures = fabric.keyring().signer().signatureCount() - signaturesBefore;
@@ -284,8 +283,8 @@ class NodeJoinPerformanceTest {
                         "figure: one rule change with %d nodes in a %s topology:"
                                 + " %d signatures, %d bytes to each of %d nodes%n",
                         size, topology.text(), signatures, bytes.getMax(), bytes.getCount());
-                // The hub and both ends enforce the rule.
-                assertEquals(topology == Topology.MESH ? size : 3, bytes.getCount(), "nodes that receive a delta");
+                // Both ends enforce the rule, and so does a hub that forwards.
+                assertEquals(topology == Topology.MESH ? 2 : 3, bytes.getCount(), "nodes that receive a delta");
                 // A full netmap is occasionally signed in addition to the delta.
                 assertAtMost(topology == Topology.MESH ? 2 : 6, (double) signatures, "signatures");
                 assertAtMost(800, bytes.getMax(), "delta bytes per node");
@@ -306,6 +305,7 @@ class NodeJoinPerformanceTest {
                 .forEach(node -> submit(new Command.ApproveNode(node.id())));
         submit(new Command.SetPolicy(policy));
         FabricStateView view = fabric.fabric().view();
+        fabric.netmaps().refresh(view);
         Map<NodeId, PublishedNetmap> netmaps = new HashMap<>();
         for (Node node : view.nodes()) {
             netmaps.put(

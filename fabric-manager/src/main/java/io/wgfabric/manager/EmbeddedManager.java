@@ -157,6 +157,11 @@ public final class EmbeddedManager implements AutoCloseable {
             public Optional<String> callerId(RestRequest request) {
                 return Optional.ofNullable(service).flatMap(current -> current.callerId(request));
             }
+
+            @Override
+            public void reportOverload() {
+                Optional.ofNullable(service).ifPresent(RequestHandler::reportOverload);
+            }
         };
     }
 

@@ -116,18 +116,19 @@ final class CallerTest extends ClusterTestBase {
                 db.caller(Connection.between(admin, db).server()));
     }
 
-    /** This cluster has no hub that could forward a packet, so the test makes them up. */
+    /** The other nodes have no tunnels, so the test makes up their packets. */
     @Test
-    void spokeIdentifiesOnlyNodesOfItsTenant() throws IOException {
-        FabricPeer spoke = fabric.addPeer(FabricPeer.builder(data).name("spoke").token(tenantToken("acme", "1")));
+    void peerIdentifiesOnlyNodesOfItsTenant() throws IOException {
+        FabricPeer peer = fabric.addPeer(FabricPeer.builder(data).name("peer").token(tenantToken("acme", "1")));
         NodeSummary own = new TestPeer("own").join(fabric.manager(), tenantToken("acme", "2"));
         NodeSummary foreign = new TestPeer("foreign").join(fabric.manager(), tenantToken("other", "3"));
+        fabric.awaitApplied();
 
-        DatagramSocket socket = spoke.datagramSocket(0);
-        assertEquals(Optional.empty(), spoke.caller(socket, packetFrom(foreign)));
+        DatagramSocket socket = peer.datagramSocket(0);
+        assertEquals(Optional.empty(), peer.caller(socket, packetFrom(foreign)));
         assertEquals(
                 Optional.of(new RemoteNode(own.id(), own.name(), false, Set.of("tenant:acme"))),
-                spoke.caller(socket, packetFrom(own)));
+                peer.caller(socket, packetFrom(own)));
     }
 
     private String tenantToken(String tenant, String request) {

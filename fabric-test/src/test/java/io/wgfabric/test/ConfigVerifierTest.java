@@ -9,7 +9,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.internal.state.MeshSettings;
 import io.wgfabric.api.internal.state.SigningKeyType;
+import io.wgfabric.api.internal.state.Topology;
 import io.wgfabric.api.node.NodeSummary;
 import io.wgfabric.core.ConfigVerifier;
 import io.wgfabric.core.EmbeddedFabric;
@@ -114,6 +116,7 @@ final class ConfigVerifierTest extends InMemoryFabricTestBase {
     @Test
     void rejectsConfigurationOfAnotherNode() {
         NodeSummary hub = joinHub();
+        submit(new Command.SetMeshSettings(new MeshSettings(Topology.HUB, null)));
         String spoke = config(joinTenant("acme", "other")).signedText();
         assertInvalid(verifier, "another node", spoke);
         assertInvalid(new ConfigVerifier(pin, hub.id(), clock), "another node", spoke);

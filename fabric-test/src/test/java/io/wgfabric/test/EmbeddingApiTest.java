@@ -19,7 +19,6 @@ import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.state.Cluster;
-import io.wgfabric.api.internal.state.MeshSettings;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.NodeSummary;
 import io.wgfabric.api.security.Actor;
@@ -116,14 +115,14 @@ class EmbeddingApiTest {
         assertFalse(json.contains("globex"), json);
         assertTrue(Json.mapper().readValue(payloadBefore, Netmap.class).contentEquals(netmap));
         List<FilterRule> filter =
-                Objects.requireNonNull(Objects.requireNonNull(netmap.spoke()).filter());
+                netmap.filterRulesFor(netmap.member(firstId).orElseThrow()).orElseThrow();
         assertEquals(
                 List.of(tenantAddresses, tenantAddresses),
                 filter.stream()
                         .map(rule -> Set.copyOf(Objects.requireNonNullElse(rule.to(), rule.from())))
                         .toList());
         assertEquals(2, fabric.tenant("acme").nodes().size());
-        assertInstanceOf(CommandOutcome.Rejected.class, submit(new Command.SetMeshSettings(MeshSettings.DEFAULT)));
+        assertFalse(netmap.isHubAndSpoke());
     }
 
     @Test

@@ -316,6 +316,7 @@ class ReconcileLoopTest {
                 rules,
                 null,
                 null,
+                null,
                 null);
         KeyPair key = KeyPairs.generateEd25519();
         NetmapSigner signer = new NetmapSigner(

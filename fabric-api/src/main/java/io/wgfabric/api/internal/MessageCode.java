@@ -314,8 +314,7 @@ public enum MessageCode {
     DESTINATION_PUBLIC("public addresses"),
     DESTINATION_METADATA("a cloud metadata service"),
     TOPOLOGY_NEEDS_HUB("the hub-and-spoke topology needs at least one hub; choose one with 'fabric node hub'"),
-    TOPOLOGY_CANNOT_ISOLATE_TENANTS(
-            "the mesh topology cannot isolate tenants; remove the 'tenant:' rules from the access policy first"),
+
     ROTATION_ON_DEMAND("on demand"),
     MESH_SETTINGS_CHANGED("the mesh settings have changed since you read them; check them and try again"),
     MESH_SETTINGS_SET("topology %s, keys rotated %s, relay rate %s Mbit/s, MTU %s"),
@@ -348,7 +347,8 @@ public enum MessageCode {
     // Tenants
     HINT_CONFIRM_MERGE("to confirm, use 'fabric policy set' or 'revert' with --merge-tenants"),
     TENANT_RULE_REMOVED("this change would remove the rule that isolates %s; %s"),
-    MEMBER_CONNECTS_TENANTS("%s would connect tenants; a member can have only one 'tenant:' tag, and a hub none"),
+    MEMBER_CONNECTS_TENANTS(
+            "%s would connect tenants; a member can have only one 'tenant:' tag, and a hub or exit node none"),
     RULE_CONNECTS_TENANTS("after this change, rule %s of the access policy would allow traffic between tenants; %s"),
     HINT_RESTRICT_RULE("restrict that rule first"),
     TENANT_EXISTS("the tenant already exists"),

@@ -23,7 +23,7 @@ final class RolloutOption {
     @Option(
             names = "--no-wait",
             description =
-                    "Return once the change is committed. Default: wait up to 15s for the online nodes to apply it,"
+                    "Return once the change is committed. Default: wait up to 15s, or longer in a large cluster, for the online nodes to apply it,"
                             + " and name those that have not.")
     private boolean noWait;
 
@@ -51,7 +51,8 @@ final class RolloutOption {
         long start = System.nanoTime();
         boolean showProgress = Terminal.isStdoutTty();
         RolloutResponse rollout = api.getRollout(null).value();
-        while (rollout.pendingCount() > 0 && System.nanoTime() - start < TIMEOUT.toNanos()) {
+        Duration timeout = TIMEOUT.plus(Timing.DEFAULT.reportSpread(rollout.clusterSize()));
+        while (rollout.pendingCount() > 0 && System.nanoTime() - start < timeout.toNanos()) {
             if (showProgress && System.nanoTime() - start > PROGRESS_DELAY.toNanos()) {
                 printer.note("Waiting for " + pluralize(rollout.pendingCount(), "node") + " to apply the change...");
                 showProgress = false;

@@ -128,7 +128,7 @@ final class NodeConnectivityChecks {
             return warning(
                     "tunnel",
                     "the access policy denies pings from " + from.name() + " to " + to.name(),
-                    "test a port that it allows");
+                    "test a port that it allows; nodes that no rule connects have no tunnel");
         }
         return connected == null
                 ? unreachable(from, to)

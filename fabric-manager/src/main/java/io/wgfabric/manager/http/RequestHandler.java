@@ -22,4 +22,10 @@ public interface RequestHandler {
     default Optional<String> callerId(RestRequest request) {
         return Optional.empty();
     }
+
+    /**
+     * Reports that the server delays or refuses new connections because it is overloaded. Nodes may then be unable to
+     * reach the manager, so it waits longer before it considers them offline. Does not block.
+     */
+    default void reportOverload() {}
 }

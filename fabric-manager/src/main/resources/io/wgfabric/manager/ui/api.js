@@ -9,7 +9,7 @@ export class ApiError extends Error {
 }
 
 const TIMEOUT_MILLIS = 20_000;
-const MAX_PAGES = 20;
+const MAX_PAGES = 200;
 
 async function send(method, path, headers, body) {
   const request = { method, headers: { "Fabric-CSRF": "1", ...headers }, signal: AbortSignal.timeout(TIMEOUT_MILLIS) };
@@ -58,8 +58,10 @@ export const getBlob = async (path) => (await send("GET", path, {})).blob();
 
 export const signOut = () => send("DELETE", "/v1/session", {});
 
+const collator = new Intl.Collator(undefined, { numeric: true });
+
 /** Compares by name in natural order: "node-2" sorts before "node-10". */
-export const byName = (a, b) => a.name.localeCompare(b.name, undefined, { numeric: true });
+export const byName = (a, b) => collator.compare(a.name, b.name);
 
 /** Fetches all pages of a list, up to MAX_PAGES. */
 export async function list(path) {

@@ -40,6 +40,9 @@ public record Timing(
     /** How long an agent waits for a manager before it tries another. */
     public static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(3);
 
+    /** The longest time for which an agent backs off from overloaded managers. */
+    public static final Duration MAX_RETRY_DELAY = Duration.ofSeconds(30);
+
     /** How late a probe may be before the agent moves its watch stream to another manager. */
     public static final Duration PROBE_MARGIN = Duration.ofMillis(1_500);
 
@@ -48,6 +51,9 @@ public record Timing(
 
     /** The longest time for which a manager defers a netmap update to an idle node. */
     public static final Duration MAX_UPDATE_DELAY = Duration.ofSeconds(10);
+
+    private static final int NODES_PER_SECOND_OF_SLACK = 250;
+    private static final int MAX_SLACK_SECONDS = 8;
 
     /** Keeps a manager from making its agents flood the other managers. */
     private static final Duration MIN_INTERVAL = Duration.ofMillis(500);
@@ -125,6 +131,25 @@ public record Timing(
         if (delay.plus(GOSSIP_INTERVAL).compareTo(deadline) >= 0) {
             throw new IllegalArgumentException(rule);
         }
+    }
+
+    /**
+     * Returns how much longer the agents of a large cluster wait for a manager, and managers for a sign of life. Such a
+     * manager has longer bursts of work, and thousands of agents that left it during one would overload the others.
+     */
+    public static Duration slack(int clusterSize) {
+        return Duration.ofSeconds(Math.min(clusterSize / NODES_PER_SECOND_OF_SLACK, MAX_SLACK_SECONDS));
+    }
+
+    /** Returns the time over which all nodes spread their attempts to connect, so that the managers can keep up. */
+    public static Duration reconnectSpread(int clusterSize) {
+        return Duration.ofMillis(Math.min(8L * clusterSize, MAX_RETRY_DELAY.toMillis()));
+    }
+
+    /** Returns the time over which all nodes spread their reports of a new netmap, in whole heartbeat intervals. */
+    public Duration reportSpread(int clusterSize) {
+        long millis = Math.min(20L * clusterSize, idleHeartbeatInterval.toMillis());
+        return heartbeatInterval.multipliedBy(millis / heartbeatInterval.toMillis());
     }
 
     /** Returns the silence after which even an idle node whose manager has failed is offline. */

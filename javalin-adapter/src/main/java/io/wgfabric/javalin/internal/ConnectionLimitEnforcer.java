@@ -1,5 +1,6 @@
 package io.wgfabric.javalin.internal;
 
+import io.wgfabric.api.common.NodeId;
 import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.internal.rest.watch.FairConnectionLimiter;
@@ -40,6 +41,7 @@ final class ConnectionLimitEnforcer extends Handler.Wrapper implements Connectio
     private final ConnectionLimits limits;
     private final RequestHandler handler;
     private final Runnable onDropped;
+    private final HandshakeLimiter handshakes;
     private final Map<EndPoint, ClientConnection> clients = new ConcurrentHashMap<>();
 
     /** Unauthenticated connections, grouped by source address. */
@@ -59,6 +61,10 @@ final class ConnectionLimitEnforcer extends Handler.Wrapper implements Connectio
         this.limits = limits;
         this.handler = handler;
         this.onDropped = onDropped;
+        handshakes = new HandshakeLimiter(
+                Math.max(1, Runtime.getRuntime().availableProcessors() / 2),
+                limits.maxWaitingHandshakes(),
+                handler::reportOverload);
         unauthenticated = new FairConnectionLimiter<>(limits.maxUnauthenticated(), limits.maxUnauthenticated(), true);
         authenticated = new FairConnectionLimiter<>(limits.maxAuthenticated(), limits.maxPerPrincipal(), false);
     }
@@ -81,6 +87,10 @@ final class ConnectionLimitEnforcer extends Handler.Wrapper implements Connectio
     /** Returns whether a request arrived through a connector whose limits are enforced. */
     static boolean isLimited(Request request) {
         return request.getAttribute(REQUEST_ATTRIBUTE) != null;
+    }
+
+    HandshakeLimiter handshakes() {
+        return handshakes;
     }
 
     int unauthenticatedCount() {
@@ -248,6 +258,12 @@ final class ConnectionLimitEnforcer extends Handler.Wrapper implements Connectio
                 isAuthenticated = true;
                 owner = principal;
                 evicted = authenticated.add(principal, this);
+            }
+            if (evicted == this) {
+                handler.reportOverload();
+            }
+            if (!NodeId.isValid(principal)) {
+                handshakes.addOperatorAddress(ClientIpNormalizer.normalize(address));
             }
             evict(evicted);
         }

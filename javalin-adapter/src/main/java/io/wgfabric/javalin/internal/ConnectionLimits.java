@@ -43,6 +43,9 @@ public record ConnectionLimits(
     /** The approximate memory use of a TLS and HTTP/1.1 connection that has sent a request, in KiB. */
     private static final int CONNECTION_KIB = 100;
 
+    /** Keeps anonymous clients from using up the file descriptors of a manager with a large heap. */
+    private static final int MAX_UNAUTHENTICATED = 2_048;
+
     /**
      * The memory limit for buffered responses, in KiB. Responses that clients have not read yet may use a quarter of
      * the heap.
@@ -59,13 +62,18 @@ public record ConnectionLimits(
             Duration.ofSeconds(10),
             Duration.ofSeconds(10),
             Duration.ofSeconds(60),
-            HEAP_KIB / 8 / CONNECTION_KIB,
+            Math.min(HEAP_KIB / 8 / CONNECTION_KIB, MAX_UNAUTHENTICATED),
             RestService.MAX_STREAMS,
             64,
             HEAP_KIB / 16);
 
     static PerIpQuota quota(int kib) {
         return new PerIpQuota(kib, kib / SOURCE_SHARE_DIVISOR);
+    }
+
+    /** Leaves room for the handshakes in progress, so that they are not closed in favor of those that wait. */
+    int maxWaitingHandshakes() {
+        return maxUnauthenticated - maxUnauthenticated / 4;
     }
 
     Duration nextRequest() {

@@ -16,11 +16,13 @@ import java.lang.module.ModuleDescriptor;
 import java.net.InetSocketAddress;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.X509ExtendedKeyManager;
@@ -35,8 +37,6 @@ import org.eclipse.jetty.server.HttpConnectionFactory;
 import org.eclipse.jetty.server.SecureRequestCustomizer;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
-import org.eclipse.jetty.server.SslConnectionFactory;
-import org.eclipse.jetty.util.BlockingArrayQueue;
 import org.eclipse.jetty.util.VirtualThreads;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
@@ -52,7 +52,11 @@ public final class RestServer implements AutoCloseable {
     private static final int MIN_THREADS = 4;
     private static final int MAX_STREAMS = 128;
 
-    private static final int MAX_QUEUE = 4_096;
+    /** Every connection can have a task waiting, because all nodes answer their probes at about the same time. */
+    private static final int MAX_QUEUE = 2 * RestService.MAX_STREAMS;
+
+    /** The accept backlog. With the Java default of 50, further clients would wait for a TCP retransmission. */
+    private static final int ACCEPT_QUEUE_SIZE = 4_096;
 
     private final Javalin javalin;
     private final RestService service;
@@ -103,6 +107,10 @@ public final class RestServer implements AutoCloseable {
                 service,
                 service::recordDroppedConnection);
         service.registerUnauthenticatedGauge(guard::unauthenticatedCount);
+        for (HandshakeLimiter.Outcome outcome : HandshakeLimiter.Outcome.values()) {
+            service.registerHandshakeCounter(
+                    outcome.name().toLowerCase(Locale.ROOT), guard.handshakes().count(outcome));
+        }
         Javalin javalin = Javalin.create(config -> {
             config.startup.showJavalinBanner = false;
             config.startup.showOldJavalinVersionWarning = false;
@@ -117,7 +125,7 @@ public final class RestServer implements AutoCloseable {
                 server.setErrorHandler(new ProblemDetailsErrorHandler(service));
                 server.setHandler(guard);
             });
-            config.jetty.addConnector((server, http) -> guard.attach(connector(server, http, tls, address)));
+            config.jetty.addConnector((server, http) -> connector(server, http, tls, address, guard));
         });
         RestServer restServer = new RestServer(javalin, service);
         try {
@@ -142,7 +150,7 @@ public final class RestServer implements AutoCloseable {
 
     private static QueuedThreadPool createThreadPool() {
         QueuedThreadPool threads =
-                new QueuedThreadPool(MAX_THREADS, MIN_THREADS, 60_000, new BlockingArrayQueue<>(MAX_QUEUE));
+                new QueuedThreadPool(MAX_THREADS, MIN_THREADS, 60_000, new LinkedBlockingQueue<>(MAX_QUEUE));
         threads.setName("fabric-rest");
         threads.setDaemon(true);
         if (VirtualThreads.areSupported()) {
@@ -152,7 +160,11 @@ public final class RestServer implements AutoCloseable {
     }
 
     static ServerConnector connector(
-            Server server, HttpConfiguration baseConfig, SSLContext tls, InetSocketAddress address) {
+            Server server,
+            HttpConfiguration baseConfig,
+            SSLContext tls,
+            InetSocketAddress address,
+            ConnectionLimitEnforcer guard) {
         SslContextFactory.Server ssl = new SslContextFactory.Server();
         ssl.setSslContext(tls);
         ssl.setIncludeProtocols("TLSv1.3");
@@ -160,16 +172,15 @@ public final class RestServer implements AutoCloseable {
         HttpConfiguration http = new HttpConfiguration(baseConfig);
         // Disable the SNI host check, because nodes are identified by node identity and not by host name.
         http.addCustomizer(new SecureRequestCustomizer(false));
-        ConnectionFactory[] protocols = protocols(ssl, http);
-        ServerConnector connector = server.getThreadPool() instanceof QueuedThreadPool threads
-                ? new ThrottlingJettyConnector(server, threads, protocols)
-                : new ServerConnector(server, protocols);
+        ServerConnector connector = new ServerConnector(server, protocols(ssl, http, guard.handshakes()));
+        connector.setAcceptQueueSize(ACCEPT_QUEUE_SIZE);
         connector.setHost(address.getHostString());
         connector.setPort(address.getPort());
-        return connector;
+        return guard.attach(connector);
     }
 
-    private static ConnectionFactory[] protocols(SslContextFactory.Server ssl, HttpConfiguration http) {
+    private static ConnectionFactory[] protocols(
+            SslContextFactory.Server ssl, HttpConfiguration http, HandshakeLimiter handshakes) {
         // Jetty's modules must match even in the patch release. A mix can lose response bodies without an error.
         List<String> versions = Stream.of(
                         Server.class,
@@ -185,7 +196,9 @@ public final class RestServer implements AutoCloseable {
                     Level.WARNING,
                     "HTTP/2 is disabled, because this application mixes Jetty {0}; import org.eclipse.jetty:jetty-bom to use one version",
                     String.join(" and ", versions));
-            return new ConnectionFactory[] {new SslConnectionFactory(ssl, "http/1.1"), new HttpConnectionFactory(http)};
+            return new ConnectionFactory[] {
+                handshakes.connectionFactory(ssl, "http/1.1"), new HttpConnectionFactory(http)
+            };
         }
         HTTP2ServerConnectionFactory h2 = new HTTP2ServerConnectionFactory(http);
         h2.setMaxConcurrentStreams(MAX_STREAMS);
@@ -193,7 +206,8 @@ public final class RestServer implements AutoCloseable {
         h2.setStreamIdleTimeout(-1);
         ALPNServerConnectionFactory alpn = new ALPNServerConnectionFactory();
         alpn.setDefaultProtocol("http/1.1");
-        return new ConnectionFactory[] {new SslConnectionFactory(ssl, "alpn"), alpn, h2, new HttpConnectionFactory(http)
+        return new ConnectionFactory[] {
+            handshakes.connectionFactory(ssl, "alpn"), alpn, h2, new HttpConnectionFactory(http)
         };
     }
 

@@ -1,218 +1,311 @@
 package io.wgfabric.scale.agents;
 
+import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.net.Address;
-import io.wgfabric.protocol.internal.crypto.NativeCryptoInstaller;
-import io.wgfabric.scale.report.LatencySeries;
+import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.policy.AccessRule;
+import io.wgfabric.api.policy.PolicySelector;
+import io.wgfabric.lab.AdminClientFactory;
+import io.wgfabric.protocol.internal.Timing;
+import io.wgfabric.protocol.internal.client.ControlPlaneClient;
+import io.wgfabric.scale.agents.SimulatedAgent.Counter;
 import io.wgfabric.scale.report.LoadTestReport;
 import io.wgfabric.scale.report.NodeTimelineEvent;
 import io.wgfabric.simulation.FabricCluster;
 import io.wgfabric.simulation.internal.cluster.ClusterDriver;
 import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.Await;
+import io.wgfabric.simulation.internal.machine.Durations;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
-import java.util.Set;
-import java.util.TreeSet;
+import java.util.Locale;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Load-tests three managers with many simulated agents. The agents join, receive changes, stay idle and reconnect after
- * manager crashes. The managers are separate processes with the launcher's JVM options; the agents run in this process.
- * The results are written to {@code target/agents-COUNT/report.html}, even if the test fails.
+ * manager crashes. The test fails on a retry storm, and if a manager takes an agent for offline. The results are written
+ * to {@code target/agents-COUNT/report.html}, even if it fails.
  *
  * <ul>
- *   <li>{@code -Dfabric.agents=100}: number of agents
+ *   <li>{@code -Dfabric.agents=2000}: number of agents
+ *   <li>{@code -Dfabric.groups=1}: with more than one, a policy connects only the agents of the same group
  *   <li>{@code -Dfabric.joining=16}: number of concurrent joins
  *   <li>{@code -Dfabric.changes=30}: number of netmap changes
- *   <li>{@code -Dfabric.idle.seconds=60}: length of the idle phase in seconds
- *   <li>{@code -Dfabric.heap=256m}: heap size of each manager; the default is the launcher's
+ *   <li>{@code -Dfabric.idle.seconds=100}: length of the idle phase; the default is the idle heartbeat interval
  * </ul>
  */
 @Tag("agents")
 final class AgentLoadTest {
-    private static final int MANAGERS = 3;
-    private static final Duration JOIN_TIMEOUT = Duration.ofMinutes(20);
-    private static final Duration PROPAGATION_TIMEOUT = Duration.ofMinutes(2);
+    private static final int MAX_HANDSHAKES_PER_AGENT = 3;
+    private static final int REMOVALS = 5;
 
-    private final int agentCount = Integer.getInteger("fabric.agents", 100);
-    private final int changeCount = Integer.getInteger("fabric.changes", 30);
-    private final LoadTestReport report =
-            new LoadTestReport(MANAGERS + " managers and " + agentCount + " simulated agents");
+    /** The time after a change in which agents still report it. */
+    private static final Duration REPORTING_TIME = Timing.DEFAULT.driftAfter();
 
-    /** Installs the native crypto provider to save CPU time. This leaves more for the manager processes. */
-    @BeforeAll
-    static void useNativeCrypto() {
-        NativeCryptoInstaller.install();
-    }
+    private final int agentCount = Integer.getInteger("fabric.agents", 2_000);
+    private final int groupCount = Integer.getInteger("fabric.groups", 1);
+    private final LoadTestReport report = new LoadTestReport("3 managers and " + agentCount + " simulated agents");
+    private final Path outputDirectory = Path.of("target", "agents-" + agentCount);
+    private final ClusterDriver cluster =
+            ClusterDriver.of(3, 0).withEngine(FabricCluster.Engine.PROCESS).start();
+    private final ControlPlaneClient admin = AdminClientFactory.forCluster(cluster);
+    private final SimulatedAgentFleet fleet = new SimulatedAgentFleet(cluster, report);
+
+    /** The checks whose failure should not cost the figures of the later phases. */
+    private final List<Executable> checks = new ArrayList<>();
 
     @AfterEach
     void writeReport() throws IOException {
-        report.addSystemInfo();
-        System.out.println(report.write(outputDirectory()));
+        try (cluster;
+                fleet;
+                admin) {
+            report.addSystemInfo();
+            System.out.println(report.write(outputDirectory));
+        }
     }
 
     @Test
-    void agentsJoinAndReceiveUpdatesAcrossManagerCrashes() throws Exception {
-        List<String> jvmOptions = List.of(
-                "-XX:+UseSerialGC", "-Xmx" + System.getProperty("fabric.heap", "256m"), "-XX:+ExitOnOutOfMemoryError");
-        try (ClusterDriver cluster = ClusterDriver.of(3, 0)
-                        .withEngine(FabricCluster.Engine.PROCESS)
-                        .withJvmOptions(jvmOptions)
-                        .start();
-                SimulatedAgentFleet fleet = new SimulatedAgentFleet(cluster.apiAddresses(), report)) {
-            reportHeap(cluster, "without agents");
-            join(fleet, cluster.createToken(NodeRole.PEER, 0).text());
-            CpuSample activeCpu = publishChanges(fleet, cluster);
-            CpuSample idleCpu = measureIdle(fleet, cluster);
-            double micros = activeCpu.excessOver(idleCpu).toNanos() / 1e3 / changeCount / agentCount;
-            report.addEntry("all managers", "CPU time per change and watcher", micros, "µs");
-            reportHeap(cluster, "with agents");
-            killAndRestart(
-                    fleet, cluster, "leader crash", List.of(cluster.managers().indexOf(cluster.leader())));
-            killAndRestart(fleet, cluster, "crash of all managers", List.of(0, 1, 2));
-            reportCounters(fleet);
-        }
+    void agentsJoinAndReceiveUpdatesAcrossManagerCrashes() throws IOException {
+        List<String> tokens = createGroups();
+        join(tokens);
+        publishChanges(tokens.get(0));
+        measureIdle();
+        measureOperatorRequests();
+        crash("crash of all managers", cluster.managers());
+        crash("leader crash", List.of(cluster.leader()));
+        reportTotals();
+        assertAll(checks);
     }
 
-    private void join(SimulatedAgentFleet fleet, String token) throws InterruptedException {
-        Duration elapsed = fleet.join(agentCount, token, Integer.getInteger("fabric.joining", 16), JOIN_TIMEOUT);
-        report.addHeadline("agents joined", agentCount, "");
-        report.addHeadline("joins per second", agentCount / seconds(elapsed), "/s");
-        report.addHeadline("time until all agents joined", seconds(elapsed), "s");
-        Set<Address> addresses = new TreeSet<>();
-        fleet.agents()
-                .forEach(agent -> addresses.addAll(agent.joinedNode().node().addresses()));
-        assertEquals(2L * agentCount, addresses.size());
-    }
-
-    private record CpuSample(Duration cpu, Duration elapsed) {
-        static CpuSample since(List<ResourceUsage> before, List<ResourceUsage> after, long startNanos) {
-            Duration cpu = Duration.ZERO;
-            for (int i = 0; i < MANAGERS; i++) {
-                cpu = cpu.plus(after.get(i).cpuTime()).minus(before.get(i).cpuTime());
-            }
-            return new CpuSample(cpu, Duration.ofNanos(System.nanoTime() - startNanos));
-        }
-
-        /** Returns the CPU time used above the idle baseline. The baseline is scaled to this sample's duration. */
-        Duration excessOver(CpuSample idle) {
-            double idleRate = (double) idle.cpu.toNanos() / idle.elapsed.toNanos();
-            return cpu.minus(Duration.ofNanos((long) (idleRate * elapsed.toNanos())));
-        }
-    }
-
-    private CpuSample publishChanges(SimulatedAgentFleet fleet, ClusterDriver cluster) throws IOException {
-        List<String> apis = cluster.apiAddresses();
-        LatencySeries acknowledged = report.series("change: request to acknowledgment");
-        LatencySeries propagation = report.series("change: request to delivery at each agent");
-        List<ProcessHandle> processes = processes(cluster);
-        List<ResourceUsage> before = ResourceUsage.of(processes);
-        long start = System.nanoTime();
-        for (int i = 0; i < changeCount; i++) {
-            long requestedAt = fleet.changeEndpoints(List.of(apis.get(i % MANAGERS)), acknowledged);
-            assertEquals(0, fleet.awaitPropagation(propagation, requestedAt, PROPAGATION_TIMEOUT));
-        }
-        return CpuSample.since(before, ResourceUsage.of(processes), start);
-    }
-
-    /** Returns the processes to measure. The managers come first. The last is this JVM, which simulates all agents. */
-    private static List<ProcessHandle> processes(ClusterDriver cluster) {
-        List<ProcessHandle> processes = new ArrayList<>(ResourceUsage.managerProcesses(cluster));
-        processes.add(ProcessHandle.current());
-        return processes;
-    }
-
-    private void reportHeap(ClusterDriver cluster, String phase) throws IOException {
-        for (int i = 0; i < MANAGERS; i++) {
-            String name = "m" + (i + 1);
-            Path histogram = outputDirectory().resolve(name + "-heap-" + phase.replace(' ', '-') + ".txt");
-            ProcessHandle process = processes(cluster).get(i);
-            report.addEntry(name, "live heap " + phase, ResourceUsage.liveHeapKib(process, histogram) / 1024.0, "MiB");
-        }
-    }
-
-    private Path outputDirectory() {
-        return Path.of("target", "agents-" + agentCount);
-    }
-
-    private CpuSample measureIdle(SimulatedAgentFleet fleet, ClusterDriver cluster)
-            throws IOException, InterruptedException {
-        List<ProcessHandle> processes = processes(cluster);
-        long openedBefore = fleet.counters().streamAttempts.sum();
-        List<ResourceUsage> before = ResourceUsage.of(processes);
-        Duration idleDuration = Duration.ofSeconds(Integer.getInteger("fabric.idle.seconds", 60));
-        long start = System.nanoTime();
-        // This is the measurement interval for idle CPU usage, so there is no condition to await.
-        Thread.sleep(idleDuration.toMillis());
-        Duration elapsed = Duration.ofNanos(System.nanoTime() - start);
-        List<ResourceUsage> after = ResourceUsage.of(processes);
-        for (int i = 0; i < processes.size(); i++) {
-            String name = i < MANAGERS ? "m" + (i + 1) : "all agents";
-            report.addEntry(
-                    name, "idle CPU usage, of one CPU", after.get(i).cpuPercentSince(before.get(i), elapsed), "%");
-            report.addEntry(name, "resident memory", after.get(i).residentMib(), "MiB");
-        }
-        long openedAfter = fleet.counters().streamAttempts.sum();
-        assertEquals(openedBefore, openedAfter, "watch streams must stay open while the cluster is idle");
-        return CpuSample.since(before, after, start);
-    }
-
-    /** Kills and immediately restarts the given managers. Then checks that a change reaches every agent. */
-    private void killAndRestart(SimulatedAgentFleet fleet, ClusterDriver cluster, String scenario, List<Integer> killed)
-            throws InterruptedException {
-        long openedBefore = fleet.counters().streamAttempts.sum();
-        long start = System.nanoTime();
-        for (int index : killed) {
-            cluster.managers().get(index).local().process().destroyForcibly().waitFor();
-            report.recordEvent(NodeTimelineEvent.EventType.KILLED, "m" + (index + 1));
-        }
-        for (int index : killed) {
-            cluster.managers().get(index).relaunch();
-            report.recordEvent(NodeTimelineEvent.EventType.RESTARTED, "m" + (index + 1));
-        }
-        List<String> apis = cluster.apiAddresses();
-        List<String> reachableApis = IntStream.range(0, MANAGERS)
-                .filter(index -> killed.size() == MANAGERS || !killed.contains(index))
-                .mapToObj(apis::get)
+    /** Returns a token for each group. */
+    private List<String> createGroups() {
+        List<String> tags = IntStream.range(0, groupCount)
+                .mapToObj(group -> "group-" + group)
                 .toList();
-        fleet.changeEndpoints(reachableApis, report.series("change: request to acknowledgment after " + scenario));
-        LatencySeries series = report.series(scenario + ": time until each agent receives a change");
-        long staleAgents = fleet.awaitPropagation(series, start, PROPAGATION_TIMEOUT);
-        double seconds = (System.nanoTime() - start) / 1e9;
-        report.addHeadline(scenario + ": time until all agents receive a change", seconds, "s");
-        long opened = fleet.counters().streamAttempts.sum() - openedBefore;
-        report.addEntry(scenario, "streams opened", (double) opened, "");
-        assertEquals(0, staleAgents, "agents that did not receive the change");
+        if (groupCount > 1) {
+            List<AccessRule> rules = tags.stream()
+                    .map(tag -> List.of(PolicySelector.parse("tag:" + tag)))
+                    .map(group -> new AccessRule(group, group, null))
+                    .toList();
+            admin.call("PUT", "/v1/policy", new AccessPolicy(null, rules, null), Void.class);
+        }
+        return tags.stream()
+                .map(tag -> CreateTokenRequest.builder().unlimited().tags(tag).build())
+                .map(request -> admin.call("POST", "/v1/tokens", request, JsonNode.class)
+                        .path("token")
+                        .asString())
+                .toList();
+    }
+
+    private void join(List<String> tokens) throws IOException {
+        long start = System.nanoTime();
+        double handshakesBefore = handshakes(cluster.managers());
+        for (int joined = 0; joined < agentCount; joined += SimulatedAgentFleet.AGENTS_PER_PROCESS) {
+            int count = Math.min(SimulatedAgentFleet.AGENTS_PER_PROCESS, agentCount - joined);
+            double cpuBefore = cpuMillis(managerProcesses());
+            fleet.join(count, tokens, Integer.getInteger("fabric.joining", 16));
+            record(
+                    "all managers",
+                    "CPU time per join up to agent " + (joined + count),
+                    (cpuMillis(managerProcesses()) - cpuBefore) / count,
+                    "ms");
+        }
+        var unused = fleet.measurePropagation("change after the joins", 1, fleet::changeAllNetmaps);
+        headline("time until all agents have joined and receive updates", Durations.since(start));
+        record("load generator", "CPU time per join", cpuMillis(fleet.processes()) / agentCount, "ms");
+        finishPhase("joins", handshakesBefore);
+    }
+
+    private void publishChanges(String token) {
+        double cpuBefore = cpuMillis(managerProcesses());
+        int changes = Integer.getInteger("fabric.changes", 30);
+        for (int i = 0; i < changes; i++) {
+            var unused = fleet.measurePropagation("change", 1, fleet::changeAllNetmaps);
+        }
+        record(
+                "all managers",
+                "CPU time per change and agent",
+                (cpuMillis(managerProcesses()) - cpuBefore) / changes / agentCount,
+                "ms");
+        List<NodeId> extraNodes = IntStream.range(agentCount, agentCount + REMOVALS)
+                .mapToObj(index -> SimulatedNodeCredentials.join(
+                                "extra-" + index,
+                                token,
+                                cluster.apiAddresses(),
+                                SimulatedNodeCredentials.endpoints(index, 1_000),
+                                false)
+                        .node()
+                        .id())
+                .toList();
+        // This change also delivers the joins, which idle agents would get later.
+        var unused = fleet.measurePropagation("change", 1, fleet::changeAllNetmaps);
+        List<Duration> removals = extraNodes.stream()
+                .map(node -> fleet.measurePropagation(
+                        "removal",
+                        groupCount,
+                        () -> admin.call("DELETE", "/v1/nodes/" + node + "?keep-token=true", null, Void.class)))
+                .toList();
+        headline("longest time until a removal reached an agent", Collections.max(removals));
+    }
+
+    private void measureIdle() throws IOException {
+        Await.sleep(REPORTING_TIME);
+        long streamsBefore = fleet.count(Counter.STREAMS_OPENED);
+        double generatorBefore = cpuMillis(fleet.processes());
+        List<ResourceUsage> before = ResourceUsage.of(managerProcesses());
+        Duration elapsed = Duration.ofSeconds(Long.getLong(
+                "fabric.idle.seconds", Timing.DEFAULT.idleHeartbeatInterval().toSeconds()));
+        System.out.println("Measuring the idle cluster for " + elapsed.toSeconds() + " s");
+        Await.sleep(elapsed);
+        List<ResourceUsage> after = ResourceUsage.of(managerProcesses());
+        for (int i = 0; i < after.size(); i++) {
+            record(
+                    "m" + (i + 1),
+                    "idle CPU usage, of one CPU",
+                    after.get(i).cpuPercentSince(before.get(i), elapsed),
+                    "%");
+            record("m" + (i + 1), "idle resident memory", after.get(i).residentMib(), "MiB");
+        }
+        record(
+                "load generator",
+                "idle CPU usage, of one CPU",
+                100 * (cpuMillis(fleet.processes()) - generatorBefore) / (double) elapsed.toMillis(),
+                "%");
+        requireZero("watch streams that were reopened while idle", fleet.count(Counter.STREAMS_OPENED) - streamsBefore);
+        awaitOnline("idle phase");
+    }
+
+    private void measureOperatorRequests() {
+        for (String command : List.of("status", "node list")) {
+            Duration elapsed = Durations.measure(() -> cluster.manager().runCli((Object[]) command.split(" ", -1)));
+            record("operator", "fabric " + command, (double) elapsed.toMillis(), "ms");
+        }
+        Duration scrape = Durations.measure(() -> admin.call("GET", "/metrics", null, Void.class));
+        record("operator", "GET /metrics", (double) scrape.toMillis(), "ms");
+    }
+
+    /** Kills and immediately restarts managers. Then checks that a change reaches every agent. */
+    private void crash(String phase, List<NodeDriver> victims) {
+        double handshakesBefore = handshakes(cluster.managers().stream()
+                .filter(manager -> !victims.contains(manager))
+                .toList());
+        Duration recovery = fleet.measurePropagation(phase, 1, () -> {
+            victims.forEach(manager -> manager.local().process().destroyForcibly());
+            for (NodeDriver manager : victims) {
+                manager.local().process().onExit().join();
+                report.recordEvent(NodeTimelineEvent.EventType.KILLED, manager.toString());
+                manager.relaunch();
+            }
+            fleet.changeAllNetmaps();
+        });
+        headline(phase + ": time until all agents are up to date", recovery);
         cluster.managers().forEach(NodeDriver::awaitReady);
+        finishPhase(phase, handshakesBefore);
+    }
+
+    /** Includes the connections that agents open to their second manager soon after they have reached the first. */
+    private void finishPhase(String phase, double handshakesBefore) {
+        awaitOnline(phase);
+        Await.sleep(REPORTING_TIME);
+        double perAgent = (handshakes(cluster.managers()) - handshakesBefore) / agentCount;
+        record(phase, "TLS handshakes started per agent", perAgent, "");
+        for (Counter counter : Counter.values()) {
+            record(
+                    phase,
+                    counter.name().toLowerCase(Locale.ROOT).replace('_', ' ') + " so far",
+                    (double) fleet.count(counter),
+                    "");
+        }
+        assertTrue(perAgent > 0, "the managers should count handshakes");
+        checks.add(() -> assertTrue(
+                perAgent <= MAX_HANDSHAKES_PER_AGENT,
+                phase + ": retry storm with " + perAgent + " handshakes per agent"));
+    }
+
+    private void awaitOnline(String phase) {
+        Await.until("all agents to be online", () -> {
+            Await.sleep(Timing.GOSSIP_INTERVAL);
+            return fleet.clusterStatus().path("nodes").path("online").asInt()
+                    == agentCount + cluster.managers().size();
+        });
+        int offline = cluster.apiAddresses().stream()
+                .flatMap(manager -> admin
+                        .forManagers(manager)
+                        .call("GET", "/v1/metrics/history", null, JsonNode.class)
+                        .findValues("offline")
+                        .stream())
+                .mapToInt(JsonNode::asInt)
+                .max()
+                .orElseThrow();
+        requireZero(phase + ": most agents that a manager has taken for offline", offline);
+    }
+
+    private void reportTotals() throws IOException {
+
+        requireZero("netmaps that failed verification", fleet.count(Counter.INVALID_NETMAPS));
+        requireZero("rejected watch streams", fleet.count(Counter.STREAMS_REJECTED));
         cluster.awaitConsistentState();
+        for (NodeDriver manager : cluster.managers()) {
+            ProcessHandle process = manager.local().process().toHandle();
+            record(
+                    manager.toString(),
+                    "final resident memory",
+                    ResourceUsage.of(process).residentMib(),
+                    "MiB");
+            record(
+                    manager.toString(),
+                    "final live heap",
+                    ResourceUsage.liveHeapKib(process, outputDirectory.resolve(manager + "-heap.txt")) / 1024.0,
+                    "MiB");
+        }
     }
 
-    private void reportCounters(SimulatedAgentFleet fleet) {
-        SimulatedAgentCounters counts = fleet.counters();
-        String group = "all agents";
-        report.addEntry(group, "streams opened", (double) counts.streamAttempts.sum(), "");
-        report.addEntry(group, "streams rejected", (double) counts.rejectedStreams.sum(), "");
-        report.addEntry(group, "streams timed out", (double) counts.streamTimeouts.sum(), "");
-        report.addEntry(group, "deltas received", (double) counts.deltas.sum(), "");
-        report.addEntry(group, "full netmaps received", (double) counts.fullNetmaps.sum(), "");
-        report.addEntry(group, "data received", counts.receivedChars.sum() / 1e6, "MB");
-        report.addEntry(group, "heartbeats accepted", (double) counts.heartbeats.sum(), "");
-        report.addEntry(group, "heartbeats lost", (double) counts.failedHeartbeats.sum(), "");
-        report.addEntry(group, "delta gaps at verifying agents", (double) counts.deltaGaps.sum(), "");
-        assertEquals(0, counts.verificationFailures.sum(), "netmap updates that failed verification");
-        assertEquals(0, counts.removalNotices.sum(), "agents wrongly reported as removed");
+    /** Returns how many ClientHello messages the managers have received since they started. */
+    private double handshakes(List<NodeDriver> managers) {
+        return managers.stream()
+                .flatMap(manager -> admin.forManagers(manager.apiAddress())
+                        .call("GET", "/metrics", null, String.class)
+                        .lines())
+                .filter(line -> line.startsWith("fabric_tls_handshakes_total"))
+                .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+                .sum();
     }
 
-    private static double seconds(Duration duration) {
-        return duration.toNanos() / 1e9;
+    private List<ProcessHandle> managerProcesses() {
+        return ResourceUsage.managerProcesses(cluster);
+    }
+
+    private static double cpuMillis(List<ProcessHandle> processes) {
+        return processes.stream()
+                .mapToDouble(process ->
+                        process.info().totalCpuDuration().orElseThrow().toNanos() / 1e6)
+                .sum();
+    }
+
+    private void requireZero(String name, long count) {
+        checks.add(() -> assertEquals(0, count, name));
+    }
+
+    private void headline(String name, Duration time) {
+        System.out.printf("%s: %.1f s%n", name, time.toMillis() / 1e3);
+        report.addHeadline(name, time.toMillis() / 1e3, "s");
+    }
+
+    private void record(String group, String name, double value, String unit) {
+        System.out.printf("%s, %s: %.2f %s%n", group, name, value, unit);
+        report.addEntry(group, name, value, unit);
     }
 }

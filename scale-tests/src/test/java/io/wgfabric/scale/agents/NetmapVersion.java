@@ -1,77 +1,63 @@
 package io.wgfabric.scale.agents;
 
 import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
+import io.wgfabric.protocol.internal.netmap.NetmapVerifier;
 import io.wgfabric.protocol.internal.netmap.SignedNetmap;
-import io.wgfabric.protocol.internal.netmap.SignedNetmapDelta;
-import java.nio.charset.StandardCharsets;
+import io.wgfabric.protocol.internal.netmap.VerifiedNetmap;
 import java.util.Base64;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
- * The version of a simulated agent's network configuration (netmap). It is parsed without verifying the signature,
- * because one process cannot do the work of thousands of nodes.
+ * What a simulated agent remembers of its netmap. It is read from the start of the last delta without verifying it, because
+ * one machine cannot do the work of thousands of nodes.
  *
- * @param signer the signer's {@code x5t#S256}
+ * @param signer the signer's {@code x5t#S256}; empty if the agent needs a full netmap
  */
-public record NetmapVersion(long epoch, long revision, String signer) {
-    static final NetmapVersion NONE = new NetmapVersion(0, 0, "");
+public record NetmapVersion(StateVersion version, String signer, Bytes digest) {
+    private static final Pattern DELTA_START =
+            Pattern.compile("\"epoch\":(\\d+),\"revision\":(\\d+),\"previous\":\\d+,\"digest\":(\"[^\"]+\")");
 
-    private static final String EPOCH_FIELD = "\"epoch\":";
-    private static final String REVISION_FIELD = "\"revision\":";
+    static NetmapVersion of(VerifiedNetmap netmap) {
+        return new NetmapVersion(netmap.stateVersion(), netmap.signer(), netmap.digest());
+    }
 
-    /** The number of leading Base64 characters to decode when reading a netmap's version. A multiple of 4. */
-    private static final int PREFIX_LENGTH = 400;
-
-    static NetmapVersion of(SignedNetmap signed) {
-        String[] parts = signed.base().split("\\.", -1);
-        String header = new String(Base64.getUrlDecoder().decode(parts[0]), StandardCharsets.UTF_8);
+    /** Only a delta states the digest, so a netmap without one is verified after all. */
+    static NetmapVersion of(SignedNetmap signed, NetmapVerifier verifier) {
+        if (signed.deltas().isEmpty()) {
+            return of(verifier.verify(signed, 1));
+        }
+        byte[] header = Base64.getUrlDecoder()
+                .decode(signed.base().substring(0, signed.base().indexOf('.')));
         String certificate = Json.mapper().readTree(header).path("x5c").path(0).asString("");
-        String payload = parts[1].substring(0, Math.min(PREFIX_LENGTH, parts[1].length()));
-        String prefix = new String(Base64.getUrlDecoder().decode(payload), StandardCharsets.UTF_8);
-        NetmapVersion version = new NetmapVersion(
-                parseLongField(prefix, EPOCH_FIELD), parseLongField(prefix, REVISION_FIELD), thumbprint(certificate));
-        for (String delta : signed.deltas()) {
-            version = version.afterDelta(delta);
+        byte[] thumbprint =
+                Bytes.sha256(Base64.getDecoder().decode(certificate)).toArray();
+        return ofDelta(
+                signed.deltas().get(signed.deltas().size() - 1),
+                Base64.getUrlEncoder().withoutPadding().encodeToString(thumbprint));
+    }
+
+    static NetmapVersion ofDelta(String line, String signer) {
+        Matcher fields = DELTA_START.matcher(line);
+        if (!fields.find()) {
+            throw new CryptoException("cannot find the version and the digest of a netmap delta");
         }
-        return version;
-    }
-
-    /** Returns the JSON payload of a signed full netmap. Later deltas are not applied. */
-    static String payload(SignedNetmap signed) {
-        return new String(Base64.getUrlDecoder().decode(signed.base().split("\\.", -1)[1]), StandardCharsets.UTF_8);
-    }
-
-    /** Returns the netmap version that results from a delta. {@code delta} is a raw line of the update stream. */
-    NetmapVersion afterDelta(String delta) {
-        String payload = SignedNetmapDelta.parse(delta).payload();
-        return new NetmapVersion(parseLongField(payload, EPOCH_FIELD), parseLongField(payload, REVISION_FIELD), signer);
-    }
-
-    private static long parseLongField(String json, String field) {
-        int start = json.indexOf(field) + field.length();
-        int end = start;
-        while (end < json.length() && Character.isDigit(json.charAt(end))) {
-            end++;
-        }
-        if (start < field.length() || end == start) {
-            throw new CryptoException("cannot read the netmap's version: JSON field 'epoch' or 'revision' is missing");
-        }
-        return Long.parseLong(json, start, end, 10);
-    }
-
-    private static String thumbprint(String certificate) {
-        byte[] hash = Bytes.sha256(Base64.getDecoder().decode(certificate)).toArray();
-        return Base64.getUrlEncoder().withoutPadding().encodeToString(hash);
+        return new NetmapVersion(
+                new StateVersion(Long.parseLong(fields.group(1)), new Revision(Long.parseLong(fields.group(2)))),
+                signer,
+                Json.mapper().readValue(fields.group(3), Bytes.class));
     }
 
     String toQueryString() {
-        String signerParameter = signer.isEmpty() ? "" : "&signer=" + signer;
-        return epoch == 0 ? "" : "?epoch=" + epoch + "&revision=" + revision + signerParameter;
+        return "?epoch=" + version.epoch() + "&revision=" + version.revision()
+                + (signer.isEmpty() ? "" : "&signer=" + signer + "&digest=" + digest.hex());
     }
 
-    /** Returns a version that makes a manager send a full netmap instead of a delta. */
     NetmapVersion withoutSigner() {
-        return new NetmapVersion(epoch, revision, "");
+        return new NetmapVersion(version, "", digest);
     }
 }

@@ -1,20 +1,18 @@
 package io.wgfabric.scale.agents;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
-import io.wgfabric.protocol.internal.crypto.CryptoException;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
 import io.wgfabric.protocol.internal.crypto.TrustBundle;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.NetmapSigner;
 import io.wgfabric.protocol.internal.netmap.NetmapVerifier;
 import io.wgfabric.protocol.internal.netmap.PublishedNetmap;
-import io.wgfabric.protocol.internal.netmap.VerifiedNetmap;
+import io.wgfabric.protocol.internal.netmap.SignedNetmap;
 import java.security.KeyPair;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -42,34 +40,13 @@ final class NetmapVersionTest {
     }
 
     @Test
-    void matchesVerifiedNetmap() {
+    void agreesWithTheVerifier() {
         NetmapSigner signer = signer();
-        PublishedNetmap published = PublishedNetmap.of(netmap(41, 1420), signer);
-        VerifiedNetmap verified = verifier.verify(published.signed(), 1);
-        assertEquals(new NetmapVersion(3, 41, verified.signer()), NetmapVersion.of(published.signed()));
-        assertEquals(
-                "?epoch=3&revision=41&signer=" + verified.signer(),
-                NetmapVersion.of(published.signed()).toQueryString());
+        SignedNetmap signed = PublishedNetmap.of(netmap(41, 1420), signer)
+                .next(netmap(42, 1400), signer)
+                .signed();
 
-        PublishedNetmap next = published.next(netmap(45, 1400), signer);
-        assertEquals(1, next.signed().deltas().size());
-        assertEquals(new NetmapVersion(3, 45, verified.signer()), NetmapVersion.of(next.signed()));
-        assertEquals(
-                NetmapVersion.of(next.signed()),
-                NetmapVersion.of(published.signed())
-                        .afterDelta(next.signed().deltas().get(0)));
-    }
-
-    @Test
-    void queryOmitsMissingVersionAndSigner() {
-        assertEquals("", NetmapVersion.NONE.toQueryString());
-        assertEquals(
-                "?epoch=1&revision=2",
-                new NetmapVersion(1, 2, "s").withoutSigner().toQueryString());
-    }
-
-    @Test
-    void rejectsMalformedDelta() {
-        assertThrows(CryptoException.class, () -> NetmapVersion.NONE.afterDelta("{\"ping\":4}"));
+        assertEquals(1, signed.deltas().size());
+        assertEquals(NetmapVersion.of(verifier.verify(signed, 1)), NetmapVersion.of(signed, verifier));
     }
 }

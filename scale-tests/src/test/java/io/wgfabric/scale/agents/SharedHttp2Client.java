@@ -18,8 +18,8 @@ import org.eclipse.jetty.util.ssl.SslContextFactory;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
 
 /**
- * An HTTP/2 over TLS 1.3 client whose thread pool is shared by all simulated agents in the process. The JDK client
- * needs an extra thread per agent and would use more resources than the managers under test.
+ * An HTTP/2 over TLS 1.3 client whose thread pool is shared by many connections to the same manager. The JDK
+ * client opens only one.
  */
 final class SharedHttp2Client implements AutoCloseable {
     private static final int THREADS = 16;

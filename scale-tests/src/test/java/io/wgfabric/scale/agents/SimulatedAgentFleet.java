@@ -1,177 +1,153 @@
 package io.wgfabric.scale.agents;
 
-import io.wgfabric.api.node.NodeEndpoints;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.wgfabric.lab.AdminClientFactory;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.scale.report.LatencySeries;
 import io.wgfabric.scale.report.LoadTestReport;
-import io.wgfabric.scale.report.NodeTimelineEvent;
+import io.wgfabric.simulation.internal.cluster.ClusterDriver;
+import io.wgfabric.simulation.internal.machine.Await;
+import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
+import io.wgfabric.simulation.internal.machine.JavaCommandLineBuilder;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.stream.LongStream;
+import tools.jackson.databind.JsonNode;
 
-/** Runs the simulated agents of a load test. It joins them, submits changes and measures propagation latency. */
+/**
+ * Runs {@link SimulatedAgent}s in child processes, and measures how fast changes reach them. Each agent has the threads and
+ * sockets of a real one, so a single process would exceed the usual limit on open files. Not thread-safe.
+ */
 final class SimulatedAgentFleet implements AutoCloseable {
-    /** Only one in this many agents verifies netmap signatures. */
-    private static final int VERIFY_ONE_IN = 50;
+    static final int AGENTS_PER_PROCESS = 1_000;
 
-    private static final int FIRST_PORT = 20_000;
-    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
-    private static final Duration COMMIT_TIMEOUT = Duration.ofMinutes(3);
+    private static final Duration PROPAGATION_TIMEOUT = Duration.ofMinutes(5);
 
-    private record EndpointUpdateRequest(NodeEndpoints endpoints) {}
+    /** The system properties are those of the launcher. */
+    private static final List<String> JVM_OPTIONS = List.of(
+            "-XX:+UseSerialGC",
+            "-XX:TieredStopAtLevel=1",
+            "-XX:+ExitOnOutOfMemoryError",
+            "-Xms1g",
+            "-Xmx1400m",
+            "-Xmn300m",
+            "-XX:MaxJavaStackTraceDepth=16",
+            "-Xss256k",
+            "-Djdk.internal.httpclient.selectorTimeout=30000",
+            "-Djdk.httpclient.keepalive.timeout.h2=120");
 
     private final List<String> managers;
+    private final ControlPlaneClient admin;
     private final LoadTestReport report;
-    private final SharedHttp2Client httpClient = new SharedHttp2Client("127.0.0.1");
-    private final ScheduledExecutorService scheduler =
-            Executors.newScheduledThreadPool(2, SimulatedAgentFleet::newDaemonThread);
-    private final List<SimulatedAgent> agents = Collections.synchronizedList(new ArrayList<>());
-    private final SimulatedAgentCounters counters = new SimulatedAgentCounters();
+    private final List<Process> processes = new ArrayList<>();
+    private int size;
     private int changeCount;
 
-    SimulatedAgentFleet(List<String> managers, LoadTestReport report) {
-        this.managers = List.copyOf(managers);
+    SimulatedAgentFleet(ClusterDriver cluster, LoadTestReport report) {
+        managers = cluster.apiAddresses();
+        admin = AdminClientFactory.forCluster(cluster);
         this.report = report;
     }
 
-    private static Thread newDaemonThread(Runnable task) {
-        Thread thread = new Thread(task, "simulated-agents");
-        thread.setDaemon(true);
-        return thread;
-    }
-
-    SimulatedAgentCounters counters() {
-        return counters;
-    }
-
-    List<SimulatedAgent> agents() {
-        return List.copyOf(agents);
-    }
-
-    /** Adds {@code count} running agents to the cluster. Returns the time that all joins took. */
-    Duration join(int count, String token, int concurrency, Duration timeout) throws InterruptedException {
-        ExecutorService executor = Executors.newFixedThreadPool(concurrency, SimulatedAgentFleet::newDaemonThread);
-        CountDownLatch firstMessages = new CountDownLatch(count);
-        long start = System.nanoTime();
-        try {
-            for (int i = 0; i < count; i++) {
-                int index = i;
-                executor.execute(() -> join(index, token, firstMessages));
-            }
-            executor.shutdown();
-            if (!executor.awaitTermination(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
-                throw new IllegalStateException("timed out: only " + agents.size() + " of " + count + " agents joined");
-            }
-        } finally {
-            executor.shutdownNow();
+    /** Adds agents, which use the tokens in turn. Returns once all of them have a watch stream. */
+    void join(int count, List<String> tokens, int concurrency) throws IOException {
+        LatencySeries latency = report.series("join: key generation to open watch stream");
+        for (int end = size + count; size < end; size = Math.min(end, size + AGENTS_PER_PROCESS)) {
+            // Linux shares the CPUs between sessions, so that thousands of agent threads cannot starve the managers.
+            Process process = new ProcessBuilder(ExternalCommandRunner.args(
+                            "setsid",
+                            JavaCommandLineBuilder.forMainClass(JVM_OPTIONS, SimulatedAgentsMain.class, managers)))
+                    .redirectError(ProcessBuilder.Redirect.INHERIT)
+                    .start();
+            processes.add(process);
+            send(List.of(process), "join", size, Math.min(end, size + AGENTS_PER_PROCESS), concurrency, tokens)
+                    .forEach(nanos -> latency.record(Duration.ofNanos(nanos)));
         }
-        Duration elapsed = Duration.ofNanos(System.nanoTime() - start);
-        if (!firstMessages.await(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
-            throw new IllegalStateException("timed out waiting for " + firstMessages.getCount()
-                    + " agents to receive their first netmap update");
-        }
-        return elapsed;
     }
 
-    private void join(int index, String token, CountDownLatch firstMessages) {
-        String name = "light-" + (index + 1);
-        report.recordEvent(NodeTimelineEvent.EventType.STARTED, name);
-        long start = System.nanoTime();
-        List<String> managerOrder = new ArrayList<>(managers);
-        Collections.rotate(managerOrder, index % managers.size());
-        SimulatedNodeCredentials joinedNode = SimulatedNodeCredentials.join(
-                name,
-                token,
-                managerOrder,
-                SimulatedNodeCredentials.endpoints(index, FIRST_PORT),
-                index % VERIFY_ONE_IN == 0);
-        report.series("join: key generation to certificate").recordSince(start);
-        report.recordEvent(NodeTimelineEvent.EventType.JOINED, name);
-        SimulatedAgent agent = new SimulatedAgent(joinedNode, managerOrder, httpClient, scheduler, counters);
-        agents.add(agent);
-        LatencySeries series = report.series("join: key generation to first watch message");
-        agent.start(() -> {
-            series.recordSince(start);
-            firstMessages.countDown();
+    long count(SimulatedAgent.Counter counter) {
+        return send(processes, "count", counter).sum();
+    }
+
+    List<ProcessHandle> processes() {
+        return processes.stream().map(Process::toHandle).toList();
+    }
+
+    JsonNode clusterStatus() {
+        return admin.call("GET", "/v1/status", null, JsonNode.class);
+    }
+
+    /** Makes a small change that affects every netmap. Waits for managers that are down. */
+    void changeAllNetmaps() {
+        var body = Map.of("domain", "change-" + ++changeCount + ".internal");
+        String requestId = UUID.randomUUID().toString();
+        Await.until("the managers to accept a change", PROPAGATION_TIMEOUT, () -> {
+            try {
+                admin.call("PUT", "/v1/dns/domain", body, Void.class, requestId);
+                return true;
+            } catch (ControlPlaneException e) {
+                if (e.isRejection()) {
+                    throw e;
+                }
+                return false;
+            }
         });
     }
 
     /**
-     * Changes the endpoints of one agent. All agents then expect the resulting netmap update. Each call uses the next
-     * agent, because endpoint changes are rate-limited.
+     * Makes a change, and records how long it takes from its start to each agent. Fails if an agent misses it.
      *
-     * @return the {@link System#nanoTime} just before the first request
+     * @param oneIn 1 if the change affects all agents, or the number of tokens if it affects those of the first token
+     * @return the longest time
      */
-    long changeEndpoints(List<String> targetManagers, LatencySeries ackLatency) {
-        SimulatedNodeCredentials node =
-                agents().get(changeCount % agents().size()).joinedNode();
-        changeCount++;
-        NodeEndpoints endpoints = SimulatedNodeCredentials.endpoints(changeCount, FIRST_PORT + 2 * changeCount);
-        String json = Json.mapper().writeValueAsString(endpoints);
-        // Match only a prefix, because a manager may append the node's observed endpoints.
-        agents().forEach(agent -> agent.expect(json.substring(0, json.length() - 1)));
-        ControlPlaneClient client = new ControlPlaneClient(node.tls(), targetManagers, null);
+    Duration measurePropagation(String name, int oneIn, Runnable change) {
+        long affected = send(
+                        processes, "expect", clusterStatus().path("revision").asLong(), oneIn)
+                .sum();
         long start = System.nanoTime();
-        putWithRetry(client, "/v1/nodes/" + node.node().id() + "/endpoints", new EndpointUpdateRequest(endpoints));
-        ackLatency.recordSince(start);
-        return start;
+        change.run();
+        report.series(name + ": until acknowledged").recordSince(start);
+        List<Duration> delays = send(processes, "await", PROPAGATION_TIMEOUT)
+                .mapToObj(arrival -> Duration.ofNanos(arrival - start))
+                .toList();
+        delays.forEach(report.series(name + ": until received by each agent")::record);
+        assertEquals(affected, delays.size(), name + ": agents that have received the change");
+        return Collections.max(delays);
     }
 
-    private static void putWithRetry(ControlPlaneClient client, String path, EndpointUpdateRequest body) {
-        long deadline = System.nanoTime() + COMMIT_TIMEOUT.toNanos();
-        while (true) {
-            try {
-                client.call("PUT", path, body, Void.class);
-                return;
-            } catch (ControlPlaneException e) {
-                if (e.isRejection() || System.nanoTime() > deadline) {
-                    throw e;
-                }
+    private static LongStream send(List<Process> targets, Object... command) {
+        try {
+            for (Process process : targets) {
+                process.outputWriter()
+                        .append(String.join(" ", ExternalCommandRunner.args(command)))
+                        .append('\n')
+                        .flush();
             }
-        }
-    }
-
-    /** Measures how long the last endpoint change took to reach each agent. Returns how many agents missed it. */
-    long awaitPropagation(LatencySeries series, long sinceNanos, Duration timeout) {
-        List<SimulatedAgent> allAgents = agents();
-        var unused = await(timeout, () -> allAgents.stream().allMatch(agent -> agent.receivedAtNanos() != null));
-        long missed = 0;
-        for (SimulatedAgent agent : allAgents) {
-            Long nanos = agent.receivedAtNanos();
-            if (nanos == null) {
-                missed++;
-            } else {
-                series.record(Duration.ofNanos(nanos - sinceNanos));
+            LongStream.Builder results = LongStream.builder();
+            for (Process process : targets) {
+                String line =
+                        Objects.requireNonNull(process.inputReader().readLine(), "the simulated agents have exited");
+                LongStream.of(Json.mapper().readValue(line, long[].class)).forEach(results);
             }
+            return results.build();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
-        return missed;
-    }
-
-    private static boolean await(Duration timeout, BooleanSupplier condition) {
-        long deadline = System.nanoTime() + timeout.toNanos();
-        while (!condition.getAsBoolean()) {
-            if (System.nanoTime() > deadline) {
-                return false;
-            }
-            LockSupport.parkNanos(POLL_NANOS);
-        }
-        return true;
     }
 
     @Override
     public void close() {
-        agents().forEach(SimulatedAgent::close);
-        scheduler.shutdownNow();
-        httpClient.close();
+        processes.forEach(Process::destroyForcibly);
+        admin.close();
     }
 }

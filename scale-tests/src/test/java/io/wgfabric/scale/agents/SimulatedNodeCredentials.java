@@ -17,12 +17,14 @@ import io.wgfabric.protocol.internal.crypto.JoinToken;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
 import io.wgfabric.protocol.internal.crypto.PinnedTrustManager;
 import io.wgfabric.protocol.internal.crypto.PrivateKey;
+import io.wgfabric.protocol.internal.crypto.ProvisionalCertificate;
 import io.wgfabric.protocol.internal.crypto.ReloadableKeyManager;
 import io.wgfabric.protocol.internal.crypto.TlsContexts;
 import io.wgfabric.protocol.internal.crypto.TrustBundle;
 import io.wgfabric.protocol.internal.netmap.NetmapVerifier;
 import io.wgfabric.protocol.internal.netmap.SignedNetmap;
 import io.wgfabric.protocol.internal.netmap.VerifiedNetmap;
+import io.wgfabric.protocol.internal.node.JoinClient;
 import io.wgfabric.protocol.internal.wire.JoinRequest;
 import io.wgfabric.protocol.internal.wire.JoinResponse;
 import java.security.KeyPair;
@@ -31,41 +33,38 @@ import java.security.cert.X509Certificate;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The in-memory credentials of a simulated node. The node has joined the cluster like a real agent.
+ * @param client the client through which it has joined, and which its agent uses
  *
  * @param verifiedNetmap null unless the node verifies signatures; thousands of copies would exhaust the heap
  */
 public record SimulatedNodeCredentials(
         JoinResponse.RegisteredNode node,
         SSLContext tls,
+        ControlPlaneClient client,
         NetmapVerifier verifier,
         NetmapVersion netmapVersion,
         @Nullable VerifiedNetmap verifiedNetmap) {
     private static final SecureRandom RANDOM = new SecureRandom();
     private static final InstantSource CLOCK = InstantSource.system();
-    private static final int MAX_ATTEMPTS = 20;
-
-    /** The delay between join attempts. Managers reject too many simultaneous joins from one source address. */
-    private static final long RETRY_DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** Joins a new node, trying the managers in order. Throws {@link ControlPlaneException} if it is not admitted. */
     public static SimulatedNodeCredentials join(
             String name, String tokenText, List<String> managers, NodeEndpoints endpoints, boolean verifySignatures) {
         JoinToken token = JoinToken.parseUnverified(tokenText);
         PinnedTrustManager pinTrust = new PinnedTrustManager(token.cluster(), token.pin(), CLOCK);
-        ControlPlaneClient client = new ControlPlaneClient(TlsContexts.context(pinTrust), managers, null);
         KeyPair keys = KeyPairs.generateP256();
+        var client = new ControlPlaneClient(
+                TlsContexts.context(ProvisionalCertificate.keyManager(keys), pinTrust), managers, null);
         RequestId requestId = new RequestId(UUID.randomUUID().toString());
         NodeName nodeName = new NodeName(name);
         NodePublicKeys nodeKeys = new NodePublicKeys(randomPublicKey(), randomPublicKey());
         Bytes csr = Certificates.createCsr(keys);
-        JoinResponse response = joinWithRetry(
+        JoinResponse response = JoinClient.sendWithRetry(
                 client,
                 new JoinRequest(
                         requestId,
@@ -76,7 +75,8 @@ public record SimulatedNodeCredentials(
                         endpoints,
                         null,
                         csr,
-                        FeatureLevels.LATEST));
+                        FeatureLevels.LATEST),
+                null);
         X509Certificate ca = pinTrust.pinnedCa();
         SignedNetmap netmap = response.signedNetmap();
         if (ca == null || netmap == null) {
@@ -88,27 +88,15 @@ public record SimulatedNodeCredentials(
         ReloadableKeyManager keyManager =
                 new ReloadableKeyManager(keys.getPrivate(), Certificates.decode(response.certificate()), trustBundle);
         NetmapVerifier verifier = new NetmapVerifier(token.cluster(), () -> trustBundle, CLOCK);
+        SSLContext tls = TlsContexts.context(keyManager, trust);
+        client.continueAs(keyManager.certificate(), () -> tls);
         return new SimulatedNodeCredentials(
                 response.node(),
-                TlsContexts.context(keyManager, trust),
+                tls,
+                client,
                 verifier,
-                NetmapVersion.of(netmap),
+                NetmapVersion.of(netmap, verifier),
                 verifySignatures ? verifier.verify(netmap, 1) : null);
-    }
-
-    private static JoinResponse joinWithRetry(ControlPlaneClient client, JoinRequest request) {
-        // Retries reuse the request ID; otherwise the node name would be taken after a lost response.
-        String requestId = request.requestId().text();
-        for (int attempt = 1; ; attempt++) {
-            try {
-                return client.call("POST", "/v1/join", request, JoinResponse.class, requestId);
-            } catch (ControlPlaneException e) {
-                if (e.isRejection() || attempt == MAX_ATTEMPTS) {
-                    throw e;
-                }
-                LockSupport.parkNanos(RETRY_DELAY_NANOS);
-            }
-        }
     }
 
     private static io.wgfabric.api.net.PublicKey randomPublicKey() {

@@ -3,7 +3,6 @@ package io.wgfabric.scale.agents;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.lab.AdminClientFactory;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.codec.Json;
@@ -37,13 +36,12 @@ import tools.jackson.databind.JsonNode;
  *   <li>{@code -Dfabric.agents=100}: number of legitimate agents, which stay connected throughout
  *   <li>{@code -Ddos.connections=1000}: number of unauthenticated connections to attempt
  *   <li>{@code -Ddos.seconds=60}: duration of the attack
- *   <li>{@code -Dfabric.heap=256m}: heap size of each manager; the default is the launcher's
+ *   <li>{@code -Dfabric.heap=256m}: heap size of each manager
  * </ul>
  */
 @Tag("dos")
 final class SustainedDosAttackTest {
-    private static final Duration JOIN_TIMEOUT = Duration.ofMinutes(20);
-    private static final Duration PROPAGATION_TIMEOUT = Duration.ofMinutes(2);
+
     private static final long WRITE_INTERVAL_NANOS = Duration.ofSeconds(5).toNanos();
     private static final long PAUSE_NANOS = Duration.ofMillis(150).toNanos();
 
@@ -74,11 +72,11 @@ final class SustainedDosAttackTest {
                         .withEngine(FabricCluster.Engine.PROCESS)
                         .withJvmOptions(DosAttack.managerJvmOptions(System.getProperty("fabric.heap", "256m")))
                         .start();
-                SimulatedAgentFleet fleet = new SimulatedAgentFleet(cluster.apiAddresses(), report)) {
-            fleet.join(agentCount, cluster.createToken(NodeRole.PEER, 0).text(), 16, JOIN_TIMEOUT);
+                SimulatedAgentFleet fleet = new SimulatedAgentFleet(cluster, report)) {
+            fleet.join(agentCount, List.of(cluster.peerToken().text()), 16);
             ControlPlaneClient admin = AdminClientFactory.forCluster(cluster);
-            long openedBefore = fleet.counters().streamAttempts.sum();
-            long lostBefore = fleet.counters().failedHeartbeats.sum();
+            long openedBefore = fleet.count(SimulatedAgent.Counter.STREAMS_OPENED);
+            long lostBefore = fleet.count(SimulatedAgent.Counter.HEARTBEATS_LOST);
             DosAttack.AttackConfig attackSpec = new DosAttack.AttackConfig(anonymousConnections, 1, true, true);
             try (DosAttack attack = DosAttack.start(directory.resolve("attack"), cluster, attackSpec)) {
                 List<ResourceUsage> before = ResourceUsage.of(ResourceUsage.managerProcesses(cluster));
@@ -92,11 +90,11 @@ final class SustainedDosAttackTest {
                 report.addEntry(
                         "attackers", "requests by the malicious peer and operator", (double) totals.requests(), "");
             }
-            long lost = fleet.counters().failedHeartbeats.sum() - lostBefore;
+            long lost = fleet.count(SimulatedAgent.Counter.HEARTBEATS_LOST) - lostBefore;
             report.addHeadline("heartbeats lost", (double) lost, "");
-            long reopened = fleet.counters().streamAttempts.sum() - openedBefore;
+            long reopened = fleet.count(SimulatedAgent.Counter.STREAMS_OPENED) - openedBefore;
             report.addHeadline("broken watch streams of legitimate agents", (double) reopened, "");
-            assertEquals(0, fleet.counters().removalNotices.sum());
+            assertEquals(0, fleet.count(SimulatedAgent.Counter.STREAMS_REJECTED));
             assertEquals(Set.of(), unauditedWrites(admin), "writes missing from the audit log");
         }
     }
@@ -113,15 +111,18 @@ final class SustainedDosAttackTest {
         }
     }
 
-    /** Runs legitimate node requests, admin writes and endpoint changes until the deadline. */
+    /** Runs legitimate node requests, admin writes and netmap changes until the deadline. */
     private void runWorkload(
             SimulatedAgentFleet fleet, ClusterDriver cluster, ControlPlaneClient admin, long deadline) {
         LatencySeries reusedConnection = report.series("node request, reused connection");
         LatencySeries newConnection = report.series("node request, new connection");
         LatencySeries writeLatency = report.series("admin write");
-        LatencySeries acknowledged = report.series("endpoint change: request to acknowledgment");
-        LatencySeries propagation = report.series("endpoint change: request to delivery at each agent");
-        SimulatedNodeCredentials node = fleet.agents().get(0).joinedNode();
+        SimulatedNodeCredentials node = SimulatedNodeCredentials.join(
+                "client",
+                cluster.peerToken().text(),
+                cluster.apiAddresses(),
+                SimulatedNodeCredentials.endpoints(agentCount, 1_000),
+                false);
         ControlPlaneClient client = new ControlPlaneClient(node.tls(), cluster.apiAddresses(), null);
         long nextWrite = System.nanoTime();
         while (System.nanoTime() < deadline) {
@@ -137,8 +138,7 @@ final class SustainedDosAttackTest {
                 admin.call("POST", "/v1/tokens", token, String.class, requestId);
                 writeLatency.recordSince(start);
                 writeRequestIds.add(requestId);
-                long requestedAt = fleet.changeEndpoints(cluster.apiAddresses(), acknowledged);
-                assertEquals(0, fleet.awaitPropagation(propagation, requestedAt, PROPAGATION_TIMEOUT));
+                var unused = fleet.measurePropagation("netmap change", 1, fleet::changeAllNetmaps);
             }
         }
         report.addHeadline("admin writes", writeRequestIds.size(), "");

@@ -158,7 +158,7 @@ final class CompromisedRoleTest extends NamespaceTestBase {
     @Test
     void operatorBypassesPolicyByTagging() {
         assertTrue(connects(attacker, db), "everything is allowed without a policy");
-        String policy = "rules: [{from: ['tag:web'], to: ['tag:db']}]";
+        String policy = "rules: [{from: ['tag:web'], to: ['tag:db']}, {from: ['*'], to: ['*'], ports: [udp/9]}]";
         hub.runCli("policy", "set", TestFileUtils.write(network.directory().resolve("policy.yaml"), policy));
         await("the policy to be enforced", () -> !connects(attacker, db));
         Path operator = network.directory().resolve("alice.json");

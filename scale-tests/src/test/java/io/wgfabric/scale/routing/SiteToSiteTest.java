@@ -250,7 +250,7 @@ final class SiteToSiteTest extends NamespaceTestBase {
 
         List.of(client, cluster.manager()).forEach(node -> awaitSource(node.host(), SHOP, 80, node.address()));
         assertFalse(client.host().sh("ip route show table all").contains("192.168."));
-        assertTrue(client.runCli("peer", "status").contains("does not allow: "));
+        assertTrue(cluster.manager().runCli("peer", "status").contains("does not allow: "));
         assertEquals(0, network.backbone().countedPackets(CLEARTEXT_TABLE));
     }
 

@@ -186,19 +186,23 @@ public abstract class NamespaceTestBase {
         }
     }
 
-    /** Runs a CLI command that changes every netmap, and waits until all running agents have applied it. */
+    /** Runs a CLI command, and waits until all running agents whose netmap it changes have applied it. */
     protected final void change(String... command) {
         long before = cluster.restClient().get("/v1/status").path("revision").asLong();
         cluster.runCliJson(command);
         for (NodeDriver node : cluster.runningNodes()) {
-            await(
-                    node + " to apply the change",
-                    () -> cluster.restClient()
-                                    .get("/v1/nodes/" + node)
-                                    .path("applied")
-                                    .asLong()
-                            > before);
+            await(node + " to apply the change", () -> {
+                long applied = cluster.restClient()
+                        .get("/v1/nodes/" + node)
+                        .path("applied")
+                        .asLong();
+                return applied > before || (applied > 0 && isRolloutComplete());
+            });
         }
+    }
+
+    private boolean isRolloutComplete() {
+        return cluster.restClient().get("/v1/rollout").path("pendingCount").asInt(-1) == 0;
     }
 
     /** Returns whether a request to the policy explain API says that the connection is allowed. */

@@ -199,6 +199,10 @@ final class DnsZone {
     }
 
     private boolean hasVisibleTarget(Record record, DnsClient client) {
+        if (record instanceof ARecord || record instanceof AAAARecord) {
+            Member owner = nodes.get(reverse(Address.of(record.rdataToWireCanonical())));
+            return owner == null || client.sees(owner, netmap);
+        }
         Name target = targetOf(record);
         return target == null
                 || (isVisible(target, client) && (record instanceof SRVRecord || nodes.containsKey(target)));

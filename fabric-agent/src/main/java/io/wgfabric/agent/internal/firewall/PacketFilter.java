@@ -1,7 +1,6 @@
 package io.wgfabric.agent.internal.firewall;
 
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.protocol.internal.access.ClusterServices;
 import io.wgfabric.protocol.internal.access.FilterRule;
 import io.wgfabric.protocol.internal.access.TrafficSourceOrDestination;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
@@ -78,8 +77,8 @@ public final class PacketFilter {
         }
     }
 
-    /** The part of the access policy that one node enforces. */
-    public record Policy(List<FilterRule> rules, ClusterServices services) {}
+    /** The part of the access policy that one node enforces, and the pairs that may use the cluster's own services. */
+    public record Policy(List<FilterRule> rules, List<FilterRule> serviceRules) {}
 
     /** @param interfaceName the name of the node's main interface */
     public PacketFilter(NftablesFirewall firewall, String interfaceName) {

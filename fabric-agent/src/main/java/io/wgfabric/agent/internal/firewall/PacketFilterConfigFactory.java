@@ -9,9 +9,13 @@ import io.wgfabric.protocol.internal.access.FilterRule;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Derives a node's packet filter configuration from the netmap. Has no side effects. */
@@ -33,7 +37,7 @@ public final class PacketFilterConfigFactory {
                         .toList();
         PacketFilter.Policy policy = rules(netmap, self)
                 .map(rules -> rules.stream().map(rule -> withAliases(rule, own, shared)))
-                .map(rules -> new PacketFilter.Policy(rules.toList(), netmap.clusterServices()))
+                .map(rules -> new PacketFilter.Policy(rules.toList(), serviceRules(netmap, self)))
                 .orElse(null);
         return new PacketFilter.Config(own, shared, devices, forwarding, policy);
     }
@@ -46,6 +50,55 @@ public final class PacketFilterConfigFactory {
                         .toList());
     }
 
+    /**
+     * Returns which nodes may use each other's {@link ClusterServices}, as rules without ports. In a mesh, WireGuard drops
+     * the packets of hidden nodes. A hub can forward between any two spokes, so there a rule must connect them.
+     */
+    public static List<FilterRule> serviceRules(Netmap netmap, Member self) {
+        List<Prefix> pools = netmap.pools();
+        if (!netmap.isHubAndSpoke()) {
+            // A gateway forwards too, and as an exit node it gets the packets from and to any address.
+            boolean reachesHiddenNodes =
+                    netmap.members().stream().anyMatch(member -> member.isGateway() && isExitNode(member));
+            List<Prefix> nodes = reachesHiddenNodes ? addressesOf(netmap, member -> true) : pools;
+            return List.of(new FilterRule(nodes, nodes, null));
+        }
+        List<Prefix> infrastructure = addressesOf(netmap, Member::isInfrastructure);
+        Set<FilterRule> rules = new LinkedHashSet<>(
+                List.of(new FilterRule(infrastructure, pools, null), new FilterRule(pools, infrastructure, null)));
+        for (FilterRule rule : netmap.filterRulesFor(self).orElse(List.of())) {
+            List<Prefix> from = within(pools, rule.from());
+            List<Prefix> to = within(pools, Objects.requireNonNullElse(rule.to(), prefixes(self.addresses())));
+            // A rule like that of a tenant already allows the services in both directions.
+            boolean isRedundant = rule.ports() == null && from.equals(to);
+            if (!isRedundant && !from.isEmpty() && !to.isEmpty()) {
+                rules.add(new FilterRule(from, to, null));
+                rules.add(new FilterRule(to, from, null));
+            }
+        }
+        return List.copyOf(rules);
+    }
+
+    /** Returns the addresses of the matching members, and those that the gateways share. */
+    private static List<Prefix> addressesOf(Netmap netmap, Predicate<Member> predicate) {
+        return prefixes(Stream.concat(
+                        netmap.members().stream().filter(predicate).map(Member::addresses),
+                        Stream.ofNullable(netmap.gateways()).map(GatewaySettings::addresses))
+                .flatMap(List::stream)
+                .toList());
+    }
+
+    private static boolean isExitNode(Member member) {
+        return member.subnetRoutes().stream().anyMatch(route -> route.length() == 0);
+    }
+
+    private static List<Prefix> within(List<Prefix> pools, List<Prefix> prefixes) {
+        return prefixes.stream()
+                .filter(prefix -> pools.stream().anyMatch(pool -> pool.contains(prefix)))
+                .sorted()
+                .toList();
+    }
+
     /** Returns the rules that let this node and its subnets send DNS queries to exit nodes, which decide whom they serve. */
     private static Stream<FilterRule> exitDnsRules(Netmap netmap, Member self) {
         List<Prefix> local = self.prefixes().stream()
@@ -53,8 +106,7 @@ public final class PacketFilterConfigFactory {
                 .sorted()
                 .toList();
         return netmap.members().stream()
-                .filter(member -> !member.id().equals(self.id())
-                        && member.subnetRoutes().stream().anyMatch(route -> route.length() == 0))
+                .filter(member -> !member.id().equals(self.id()) && isExitNode(member))
                 .map(exit -> new FilterRule(local, prefixes(exit.addresses()), DNS_PORTS));
     }
 

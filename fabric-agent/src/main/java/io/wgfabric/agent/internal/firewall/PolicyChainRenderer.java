@@ -75,12 +75,7 @@ final class PolicyChainRenderer {
             chain.add("accept");
             return;
         }
-        Map<List<Prefix>, List<FilterRule>> rulesByServers = new LinkedHashMap<>();
-        for (FilterRule rule : policy.rules()) {
-            List<Prefix> servers = Objects.requireNonNullElse(rule.to(), config.ownAddresses());
-            rulesByServers.computeIfAbsent(servers, key -> new ArrayList<>()).add(rule);
-        }
-        dispatchByServer(chain, rulesByServers);
+        dispatchByServer(chain, policy.rules());
         chain.add(
                 server(config.gatewayAddresses()),
                 "meta l4proto { tcp, udp } th " + direction.serverPort + " 53 accept");
@@ -92,19 +87,26 @@ final class PolicyChainRenderer {
         chain.add(
                 client(config.pools()),
                 server(config.pools()),
-                "jump " + services(policy.services()).name());
+                "jump " + services(policy.serviceRules()).name());
     }
 
-    private Chain services(ClusterServices services) {
+    private Chain services(List<FilterRule> rules) {
+        Chain pairs = table.newChain("pairs");
+        dispatchByServer(pairs, rules);
+        String jump = "jump " + pairs.name();
         Chain chain = table.newChain("services")
-                .add(server(services.tenantPeers()), table.notIn(direction.client, services.infrastructure()), "return")
-                .add("icmp type " + direction.echoType + " accept")
-                .add("icmpv6 type " + direction.echoType + " accept");
-        ClusterServices.PORTS.forEach(ports -> chain.add(ports(ports), "accept"));
+                .add("icmp type " + direction.echoType + " " + jump)
+                .add("icmpv6 type " + direction.echoType + " " + jump);
+        ClusterServices.PORTS.forEach(ports -> chain.add(ports(ports), jump));
         return chain;
     }
 
-    private void dispatchByServer(Chain chain, Map<List<Prefix>, List<FilterRule>> rulesByServers) {
+    private void dispatchByServer(Chain chain, List<FilterRule> allRules) {
+        Map<List<Prefix>, List<FilterRule>> rulesByServers = new LinkedHashMap<>();
+        for (FilterRule rule : allRules) {
+            List<Prefix> servers = Objects.requireNonNullElse(rule.to(), config.ownAddresses());
+            rulesByServers.computeIfAbsent(servers, key -> new ArrayList<>()).add(rule);
+        }
         Map<Address, Set<String>> jumpsByAddress = new TreeMap<>();
         Map<String, List<Prefix>> setsByJump = new LinkedHashMap<>();
         rulesByServers.forEach((servers, rules) -> {

@@ -3,6 +3,7 @@ package io.wgfabric.agent.internal.heartbeat;
 import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.time.Duration;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +16,7 @@ public final class IdleHeartbeatSuppressor {
     private static final int COPY_PERIOD = 3;
 
     /**
-     * The cluster size from which a new netmap is reported one heartbeat later. Every node reports the same change, and
+     * The cluster size from which a new netmap is reported at least one heartbeat later. Every node reports the same change, and
      * the managers should deliver it to all of them first.
      */
     static final int LARGE_CLUSTER = 50;
@@ -30,6 +31,9 @@ public final class IdleHeartbeatSuppressor {
     /** The number of the last heartbeat that a second manager got. None is skipped before the first copy. */
     private int lastCopy;
 
+    /** The number of the last heartbeat that the node could have skipped. */
+    private int lastIdle;
+
     /** Whether the node had no active tunnel when it began to skip heartbeats. */
     private boolean quiet;
 
@@ -38,8 +42,8 @@ public final class IdleHeartbeatSuppressor {
 
     private long stream;
 
-    /** Whether a heartbeat has been skipped although the node has a newer netmap. */
-    private boolean netmapReportDue;
+    /** The value of {@link #skipped} at which a newer netmap must be reported, or 0 if there is none. */
+    private long netmapReportDue;
 
     public IdleHeartbeatSuppressor(Supplier<Timing> timing) {
         this.timing = timing;
@@ -58,7 +62,7 @@ public final class IdleHeartbeatSuppressor {
      * Skips the next heartbeat if it is redundant. Returns whether it was skipped.
      *
      * @param openStream the number of the open watch stream, or 0 if there is none
-     * @param clusterSize the number of members in the netmap
+     * @param clusterSize the number of nodes in the cluster
      * @param status supplies the heartbeat fields whose changes must be reported
      */
     public boolean trySkip(long openStream, int clusterSize, Supplier<Heartbeat> status) {
@@ -71,10 +75,17 @@ public final class IdleHeartbeatSuppressor {
         }
         Heartbeat current = status.get();
         if (!lastStatus.equals(current)) {
-            if (netmapReportDue || clusterSize < LARGE_CLUSTER || !lastStatus.equalsIgnoringNetmap(current)) {
+            if ((netmapReportDue > 0 && skipped >= netmapReportDue)
+                    || clusterSize < LARGE_CLUSTER
+                    || !lastStatus.equalsIgnoringNetmap(current)) {
                 return false;
             }
-            netmapReportDue = true;
+            if (netmapReportDue == 0) {
+                netmapReportDue = skipped
+                        + 1L
+                        + ThreadLocalRandom.current()
+                                .nextLong(period(timing.get().reportSpread(clusterSize)) + 1);
+            }
         }
         count++;
         skipped++;
@@ -88,7 +99,9 @@ public final class IdleHeartbeatSuppressor {
 
     /** Returns whether a second manager should get this heartbeat too, and if so, assumes that it does. */
     public boolean tryCopy() {
-        if (count + 1 - lastCopy < (isIdle() && lastCopy > 0 ? idlePeriod() : COPY_PERIOD)) {
+        lastIdle = isIdle() ? count + 1 : lastIdle;
+        // A node that has only moved to another stream is soon idle again, and should not open a second connection now.
+        if (count + 1 - lastCopy < (count + 1 - lastIdle < COPY_PERIOD && lastCopy > 0 ? idlePeriod() : COPY_PERIOD)) {
             return false;
         }
         lastCopy = count + 1;
@@ -104,7 +117,7 @@ public final class IdleHeartbeatSuppressor {
     public void recordSent() {
         count++;
         skipped = 0;
-        netmapReportDue = false;
+        netmapReportDue = 0;
         lastStatus = null;
     }
 

@@ -19,7 +19,6 @@ import io.wgfabric.protocol.internal.BuildVersion;
 import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
-import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.VerifiedNetmap;
 import io.wgfabric.protocol.internal.system.SchedulingDelay;
@@ -29,7 +28,6 @@ import io.wgfabric.protocol.internal.wire.HeartbeatResponse;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -52,9 +50,6 @@ import org.jspecify.annotations.Nullable;
 public final class StatusReporter {
     private static final Logger LOGGER = System.getLogger(StatusReporter.class.getName());
 
-    /** The number of heartbeats before another manager is chosen to receive heartbeat copies (30 minutes). */
-    private static final int SECONDARY_ROTATION_PERIOD = 360;
-
     private static final Duration UNREACHABLE_WARNING_DELAY = Duration.ofSeconds(30);
 
     /**
@@ -67,8 +62,6 @@ public final class StatusReporter {
 
     /** The most peers that a node without a relay pings to learn whether it is isolated. */
     private static final int MAX_ISOLATION_PINGS = 8;
-
-    private static final String HEARTBEAT_PATH = "/v1/heartbeat";
 
     private static final String UPGRADE_REQUIRED =
             "its agent is too old to enforce the cluster's configuration, and blocks application traffic; upgrade it";
@@ -101,6 +94,7 @@ public final class StatusReporter {
     private final PeerStatusSampler sampler = new PeerStatusSampler();
 
     private final IdleHeartbeatSuppressor suppressor;
+    private final HeartbeatSender sender;
 
     private HeartbeatResponse.@Nullable MonitoringAssignment monitoring;
 
@@ -134,6 +128,7 @@ public final class StatusReporter {
         this.clock = clock;
         startedAt = clock.instant();
         suppressor = new IdleHeartbeatSuppressor(receiver::timing);
+        sender = new HeartbeatSender(client, suppressor);
         health = new DataPlaneHealth(
                 clock, task -> DaemonThreads.create(task, "fabric-probe").start(), this::reachesPeer);
     }
@@ -150,11 +145,11 @@ public final class StatusReporter {
         ScheduledFuture<?> unused = executor.schedule(this::runPeriodically, delayMillis, TimeUnit.MILLISECONDS);
     }
 
-    /** Handles a new connection to a manager. Sends a heartbeat now if heartbeats are being skipped. */
+    /** Handles a new connection to a manager. Sends a heartbeat now if the last one was skipped or has failed. */
     public void onStreamOpened() {
         paths.verifyRelays();
         executor.execute(() -> {
-            if (suppressor.isIdle()) {
+            if (sender.isDueOnNewStream()) {
                 heartbeatNow();
             }
         });
@@ -214,8 +209,8 @@ public final class StatusReporter {
     }
 
     /** The CLI waits for removals and policies. The nodes of a large cluster must not all confirm them at the same time. */
-    private static boolean isAwaitedByOperator(Netmap before, Netmap after) {
-        return after.members().size() < IdleHeartbeatSuppressor.LARGE_CLUSTER
+    private boolean isAwaitedByOperator(Netmap before, Netmap after) {
+        return client.clusterSize() < IdleHeartbeatSuppressor.LARGE_CLUSTER
                 && (after.members().size() < before.members().size() || !Objects.equals(before.rules(), after.rules()));
     }
 
@@ -280,10 +275,10 @@ public final class StatusReporter {
         boolean pairsReported = SchedulingDelay.PROCESS.isStarved()
                 || sampler.hasReported(status.stats().reports());
         Netmap netmap = receiver.netmap();
-        int clusterSize = netmap == null ? 0 : netmap.members().size();
+
         boolean skip = periodic
                 && pairsReported
-                && suppressor.trySkip(receiver.currentStream(), clusterSize, this::stableStatus);
+                && suppressor.trySkip(receiver.currentStream(), client.clusterSize(), this::stableStatus);
         if ((!skip || suppressor.isHalfway() || renewer.isCaSwitchPending()) && renewer.renewIfDue()) {
             receiver.reopen();
         }
@@ -362,24 +357,15 @@ public final class StatusReporter {
         long stream = receiver.currentStream();
         // Capture the status first, so that a change made while the heartbeat is built is reported next time.
         Heartbeat idleStatus = canIdle() ? stableStatus() : null;
-        Heartbeat heartbeat = buildHeartbeat();
-        // Only the manager that serves the stream can let this node go idle.
-        ControlPlaneClient target = stream != 0 && idleStatus != null ? client.preferringStreamManager() : client;
-        if (suppressor.tryCopy()) {
-            client.sendToSecondary(
-                    suppressor.count() / SECONDARY_ROTATION_PERIOD, HEARTBEAT_PATH, heartbeat, Timing.RESPONSE_TIMEOUT);
-        }
-        suppressor.recordSent();
-        String body = target.call("POST", HEARTBEAT_PATH, heartbeat, String.class, Timing.RESPONSE_TIMEOUT);
+        HeartbeatResponse response = sender.send(
+                buildHeartbeat(), stream, idleStatus, status.stats().reports().isEmpty());
         lastContact = clock.instant();
         if (warnedUnreachable) {
             LOGGER.log(Level.INFO, "Connection to the managers is restored");
         }
         warnedUnreachable = false;
-        HeartbeatResponse response = handleResponse(body);
-        if (response.probed() && idleStatus != null) {
-            suppressor.enterIdle(stream, idleStatus, status.stats().reports().isEmpty());
-        }
+        monitoring = response.monitoring();
+        gateway.setDialTargets(monitoring == null ? List.of() : monitoring.devicesToContact());
         if (receiver.currentStream() != 0 && client.canStreamLeaveOverlay()) {
             // A stream through the overlay would keep the tunnel to its manager from going idle.
             receiver.reopen();
@@ -448,12 +434,5 @@ public final class StatusReporter {
             };
             ScheduledFuture<?> unused = executor.schedule(heartbeat, delay.toMillis(), TimeUnit.MILLISECONDS);
         }
-    }
-
-    private HeartbeatResponse handleResponse(String body) {
-        HeartbeatResponse response = Json.readTolerant(body.getBytes(StandardCharsets.UTF_8), HeartbeatResponse.class);
-        monitoring = response.monitoring();
-        gateway.setDialTargets(monitoring == null ? List.of() : monitoring.devicesToContact());
-        return response;
     }
 }

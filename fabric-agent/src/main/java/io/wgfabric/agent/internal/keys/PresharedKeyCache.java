@@ -5,9 +5,9 @@ import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.state.KeyRotation;
 import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.protocol.internal.client.Backoff;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
-import io.wgfabric.protocol.internal.client.NetmapStreamClient;
 import io.wgfabric.protocol.internal.crypto.PresharedKey;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
@@ -27,7 +27,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -52,7 +51,7 @@ public final class PresharedKeyCache {
     private volatile Set<PeerPair> needed = Set.of();
     private StateVersion syncedVersion = StateVersion.NONE;
     // This field and the next are confined to the reporter thread.
-    private Duration retryDelay = NetmapStreamClient.MIN_BACKOFF;
+    private final Backoff backoff = new Backoff();
 
     private boolean retryScheduled;
 
@@ -153,12 +152,11 @@ public final class PresharedKeyCache {
                     Level.WARNING, "Failed to process the pre-shared keys fetched from a manager: {0}", e.getMessage());
         }
         if (missing().isEmpty()) {
-            retryDelay = NetmapStreamClient.MIN_BACKOFF;
+            backoff.reset();
         } else if (!retryScheduled) {
             retryScheduled = true;
-            // Add jitter, because all nodes in the mesh may be retrying at once.
-            long nanos = retryDelay.toNanos() / 2 + ThreadLocalRandom.current().nextLong(retryDelay.toNanos());
-            retryDelay = NetmapStreamClient.nextBackoff(retryDelay, NetmapStreamClient.MAX_BACKOFF);
+            long nanos = backoff.next().toNanos();
+
             ScheduledFuture<?> unused = executor.schedule(this::retry, nanos, TimeUnit.NANOSECONDS);
         }
     }

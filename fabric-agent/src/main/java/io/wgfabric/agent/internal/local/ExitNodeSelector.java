@@ -42,8 +42,9 @@ public final class ExitNodeSelector {
                         || member.name().toString().equals(nameOrId))
                 .findFirst()
                 .orElseThrow(
-                        () -> new IOException("cannot select the exit node: this node knows no peer with that name or "
-                                + "ID; see 'fabric node list'"));
+                        () -> new IOException(
+                                "cannot select the exit node: this node knows no peer with that name or "
+                                        + "ID; see 'fabric node list', and check that the access policy lets this node reach 'internet'"));
         requireUsable(netmap, identity.node(), exit);
         NodeId previous = new HostSettingsStore(store).selectedExitNode();
         new HostSettingsStore(store).saveExitNode(exit.id());

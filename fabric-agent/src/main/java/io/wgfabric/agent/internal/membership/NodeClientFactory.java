@@ -41,9 +41,15 @@ public final class NodeClientFactory {
     public static ControlPlaneClient of(LocalNodeStore store, List<String> managers) throws IOException {
         Supplier<ReloadableKeyManager> keyManager = keyManager(store.identityStore());
         ClusterTrustManager trust = trustManager(store.identityStore());
+        Supplier<SSLContext> tls = () -> TlsContexts.context(keyManager.get(), trust);
+        ControlPlaneClient joined = store.takeJoinConnection().orElse(null);
+        if (joined != null) {
+            joined.continueAs(store.identityStore().certificate(), tls);
+            joined.setManagers(managers);
+            return joined;
+        }
         ProxySettings proxies = ProxySettings.forRole(store.identity().role());
-        return new ControlPlaneClient(
-                new HttpClientPool(() -> TlsContexts.context(keyManager.get(), trust), proxies), managers, null);
+        return new ControlPlaneClient(new HttpClientPool(tls, proxies), managers, null);
     }
 
     /** Returns the managers' overlay addresses, unless the operating system has no route to them. */

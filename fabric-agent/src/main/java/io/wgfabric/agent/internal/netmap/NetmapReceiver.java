@@ -234,11 +234,11 @@ public final class NetmapReceiver implements AutoCloseable {
         }
 
         @Override
-        public boolean onRejected(String slug, String message, StateVersion asOf) {
+        public void onRejected(String slug, String message, StateVersion asOf) {
             if (asOf.isBefore(netmapStore.latestVersion())) {
                 LOGGER.log(
                         Level.INFO, "Ignoring an error from a manager whose cluster state is outdated: {0}", message);
-                return false;
+                return;
             }
             if (slug.equals(ApiProblemType.NODE_REMOVED.slug())) {
                 removalReason = NetmapStreamClient.exclusionReason(message);
@@ -251,7 +251,6 @@ public final class NetmapReceiver implements AutoCloseable {
             } else if (slug.equals(ApiProblemType.CERTIFICATE_EXPIRED.slug())) {
                 renewer.markExpired();
             }
-            return slug.equals(ApiProblemType.NODE_QUARANTINED.slug());
         }
     }
 }

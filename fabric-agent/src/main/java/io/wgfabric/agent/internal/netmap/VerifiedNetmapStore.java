@@ -102,7 +102,7 @@ public final class VerifiedNetmapStore {
         if (base == null || !base.stateVersion().equals(latest) || needsFull || full) {
             return query;
         }
-        return query + "&signer=" + base.signer();
+        return query + "&signer=" + base.signer() + "&digest=" + base.digest().hex();
     }
 
     /**

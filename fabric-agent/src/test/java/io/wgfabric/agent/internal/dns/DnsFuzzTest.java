@@ -98,6 +98,7 @@ final class DnsFuzzTest extends FuzzTestBase implements DnsServer.HostNames {
                 spoke == null ? List.of(rule) : null,
                 dns,
                 null,
+                null,
                 null);
         return new DnsServer.DnsConfig(netmap, UPSTREAMS, HUB.addresses(), this);
     }

@@ -138,6 +138,7 @@ final class DnsServerTest {
                 rules,
                 dns,
                 null,
+                null,
                 null);
         servers.add(new DnsServer(
                 endpoint(1),

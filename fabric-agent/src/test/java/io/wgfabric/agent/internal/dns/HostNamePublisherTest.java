@@ -62,7 +62,21 @@ class HostNamePublisherTest {
                 LongStream.of(nodes).mapToObj(HostNamePublisherTest::member).toList();
         List<Prefix> pools = prefixes("10.9.0.0/16", "fd09::/64");
         return new Netmap(
-                ClusterId.of(1), 1, new Revision(1), 1420, pools, members, 1, null, null, null, null, dns, null, null);
+                ClusterId.of(1),
+                1,
+                new Revision(1),
+                1420,
+                pools,
+                members,
+                1,
+                null,
+                null,
+                null,
+                null,
+                dns,
+                null,
+                null,
+                null);
     }
 
     private static Member member(long id) {

@@ -60,7 +60,7 @@ class PacketFilterTest {
         return config(
                 own,
                 new ForwardingConfigurator.Config(false, POOLS, subnets, List.of()),
-                rules == null ? null : new PacketFilter.Policy(rules, new ClusterServices(List.of(), List.of())));
+                rules == null ? null : new PacketFilter.Policy(rules, List.of(new FilterRule(POOLS, POOLS, null))));
     }
 
     private static PacketFilter.Config config(
@@ -172,13 +172,16 @@ class PacketFilterTest {
         assertTrue(canReach(laptop, db.v4, 8080));
 
         List<Prefix> hub = List.of(web.v4.toPrefix(), web.v6.toPrefix());
-        var tenant = new ClusterServices(config.addresses(), hub);
+
         filter.apply(
-                config(List.of(db.v4, db.v6), config.forwarding(), new PacketFilter.Policy(List.of(), tenant)),
+                config(
+                        List.of(db.v4, db.v6),
+                        config.forwarding(),
+                        new PacketFilter.Policy(List.of(), List.of(new FilterRule(hub, POOLS, null)))),
                 HostInterfaces.NONE);
         for (Address address : List.of(db.v4, db.v6)) {
             assertEquals(0, web.countLostPings(1, address), "path probes from the hub should be allowed");
-            assertEquals(1, laptop.countLostPings(1, address), "pings from another tenant should be blocked");
+            assertEquals(1, laptop.countLostPings(1, address), "pings from a hidden spoke should be blocked");
         }
 
         filter.apply(config(List.of(db.v4), List.of(), null), HostInterfaces.NONE);

@@ -34,6 +34,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -109,7 +110,10 @@ class NetmapDeltaPersistenceTest {
                 netmapStore().latestVersion(),
                 "the latest version must be known before the netmap is verified");
         assertThrows(CryptoException.class, () -> restarted.accept(full(2)));
-        assertEquals("?epoch=1&revision=3&signer=" + signer.id(), restarted.watchQuery(false));
+        assertEquals(
+                "?epoch=1&revision=3&signer=" + signer.id() + "&digest="
+                        + Objects.requireNonNull(restarted.current()).digest().hex(),
+                restarted.watchQuery(false));
         assertEquals("?epoch=1&revision=3", restarted.watchQuery(true));
     }
 

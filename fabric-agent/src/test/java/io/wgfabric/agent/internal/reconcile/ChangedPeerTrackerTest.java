@@ -91,6 +91,7 @@ class ChangedPeerTrackerTest {
                 rules,
                 null,
                 null,
+                null,
                 null);
         PeerSubset subset = scope.next(netmap, self, Set.of(unstable), Activity.IDLE, now);
         scope.markConverged(netmap);

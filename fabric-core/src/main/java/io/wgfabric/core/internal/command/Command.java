@@ -189,8 +189,7 @@ public sealed interface Command {
     }
 
     /**
-     * Replaces the mesh settings. Rejected if the hub topology is requested and no active node is a hub, or if the full
-     * mesh is requested while tenants exist.
+     * Replaces the mesh settings. Rejected if the hub topology is requested and no active node is a hub.
      */
     record SetMeshSettings(MeshSettings settings, @Nullable String ifMatch) implements Command {
         public SetMeshSettings(MeshSettings settings) {

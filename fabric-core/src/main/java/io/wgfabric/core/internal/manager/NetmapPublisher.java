@@ -4,30 +4,35 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
-import io.wgfabric.protocol.internal.netmap.HubAndSpokeNetmapFactory;
 import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.NetmapFactory;
+import io.wgfabric.protocol.internal.netmap.NetmapFactory.Audience;
 import io.wgfabric.protocol.internal.netmap.NetmapSigner;
 import io.wgfabric.protocol.internal.netmap.PublishedNetmap;
+import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
+import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Signs and caches netmaps. Each change is signed once, regardless of how many nodes request it. In a hub-and-spoke
- * topology, a change is signed once for the hubs and once per affected spoke. Thread-safe.
+ * Signs and caches netmaps. A change is signed once for each {@link Audience} that it affects, however many nodes
+ * request it. Every result reflects the given view or a later one. While a netmap's content is unchanged, the same
+ * instance is returned, with its earlier revision.
+ *
+ * <p>Thread-safe. One lock covers the choice of a node's audience and the update of its netmap, so that a node never gets
+ * a later netmap of an audience that it has left.
  */
 public final class NetmapPublisher {
-
-    /** A cached signed netmap. {@code checkedAt} is the last state version it was checked against. */
-    private record CachedNetmap(PublishedNetmap published, StateVersion checkedAt) {}
+    /** A node's signed netmap, and the nodes with which it shares that netmap. */
+    public record Publication(Audience audience, PublishedNetmap netmap) {}
 
     private final Supplier<NetmapSigner> signers;
-    private final NetmapCache shared = new NetmapCache(Netmap::of);
-    private final Map<NodeId, NetmapCache> spokes = new ConcurrentHashMap<>();
-    private volatile @Nullable HubAndSpokeNetmapFactory spokeNetmaps;
+    private final Map<Audience, NetmapCache> caches = new HashMap<>();
+    private @Nullable NetmapFactory source;
+    private StateVersion refreshedAt = StateVersion.NONE;
 
     public NetmapPublisher(Supplier<NetmapSigner> signers) {
         this.signers = signers;
@@ -41,132 +46,136 @@ public final class NetmapPublisher {
         });
     }
 
-    /**
-     * Returns the signed netmap that all mesh nodes receive. Empty before bootstrap. Spokes get their own netmap
-     * instead. The result reflects the given view or a later one. While the content is unchanged, the same instance is
-     * returned, with its earlier revision.
-     */
-    public Optional<PublishedNetmap> at(FabricStateView view) {
-        return at(view, StateVersion.NONE);
+    /** Returns the complete netmap. Empty before bootstrap. */
+    public synchronized Optional<PublishedNetmap> at(FabricStateView view) {
+        return factory(view.stateVersion(), view)
+                .map(factory -> cache(Audience.ALL).get(factory));
+    }
+
+    /** Returns the netmap of a {@link #publication}. */
+    public synchronized Optional<PublishedNetmap> at(FabricStateView view, NodeId node, StateVersion nodeVersion) {
+        return publication(view, node, nodeVersion).map(Publication::netmap);
     }
 
     /**
-     * Returns the signed netmap that all full-mesh nodes receive. Spokes get their own. The result is no older than
-     * {@code nodeVersion}, which the node already has, unless the view itself is older. Managers sample the state at
-     * different times, so another manager may have sent the node a change that was later reverted.
+     * Returns a node's netmap, or empty unless the node is active. The result is no older than {@code nodeVersion}, which
+     * the node already has, unless the view itself is older. Managers sample the state at different times, so another
+     * manager may have sent the node a change that was later reverted.
      */
-    public Optional<PublishedNetmap> at(FabricStateView view, StateVersion nodeVersion) {
-        return view.cluster().map(cluster -> shared.at(view, nodeVersion));
-    }
-
-    /**
-     * Returns a node's signed netmap. The result is no older than {@code nodeVersion}, the version that the node
-     * already has, unless the view itself is older.
-     */
-    public Optional<PublishedNetmap> at(FabricStateView view, NodeId node, StateVersion nodeVersion) {
-        return view.cluster().map(cluster -> cacheFor(view, node).at(view, nodeVersion));
+    public synchronized Optional<Publication> publication(FabricStateView view, NodeId node, StateVersion nodeVersion) {
+        return factory(view.stateVersion(), view).flatMap(factory -> publish(factory, node, nodeVersion));
     }
 
     /** Returns a node's netmap at {@code minVersion} or later. Concurrent joins can thus share a cached netmap. */
-    public Optional<PublishedNetmap> atLeast(StateVersion minVersion, FabricStateView view, NodeId node) {
-        return view.cluster().map(cluster -> cacheFor(view, node).atLeast(minVersion, view, StateVersion.NONE));
+    public synchronized Optional<PublishedNetmap> atLeast(StateVersion minVersion, FabricStateView view, NodeId node) {
+        return factory(minVersion, view)
+                .flatMap(factory -> publish(factory, node, StateVersion.NONE))
+                .or(() -> publication(view, node, StateVersion.NONE))
+                .map(Publication::netmap);
     }
 
     /** Returns a node's full netmap as a compact JWS. */
-    public Optional<String> signed(FabricStateView view, NodeId node) {
-        return view.cluster().map(cluster -> cacheFor(view, node).signed(view));
+    public synchronized Optional<String> signed(FabricStateView view, NodeId node) {
+        return publication(view, node, StateVersion.NONE)
+                .map(current -> cache(current.audience()).compact());
     }
 
-    /** Returns the full netmap as a compact JWS. All nodes except spokes receive this netmap. */
-    public Optional<String> signed(FabricStateView view) {
-        return view.cluster().map(cluster -> shared.signed(view));
+    /** Returns the complete netmap as a compact JWS. */
+    public synchronized Optional<String> signed(FabricStateView view) {
+        return at(view).map(current -> cache(Audience.ALL).compact());
     }
 
-    private NetmapCache cacheFor(FabricStateView view, NodeId node) {
-        if (!HubAndSpokeNetmapFactory.isSpoke(view, node)) {
-            return shared;
+    /** Returns whether two nodes are active, and the access policy lets them know of each other. */
+    public synchronized boolean areConnected(FabricStateView view, NodeId a, NodeId b) {
+        return factory(view.stateVersion(), view)
+                .flatMap(factory -> factory.audienceOf(a)
+                        .flatMap(first -> factory.audienceOf(b)
+                                .filter(second -> first.scope().isConnectedTo(second.scope()))))
+                .isPresent();
+    }
+
+    /**
+     * Updates the shared netmaps, so that nodes that connect later can continue with deltas. Evicts the netmaps that no
+     * node receives any more.
+     */
+    public synchronized void refresh(FabricStateView view) {
+        NetmapFactory factory = factory(view.stateVersion(), view).orElse(null);
+        if (factory == null || factory.stateVersion().equals(refreshedAt)) {
+            return;
         }
-        return spokes.computeIfAbsent(
-                node,
-                id -> new NetmapCache(state -> Optional.of(spokeNetmaps(state).of(id))));
-    }
-
-    /** Evicts the cached netmaps of nodes that are no longer spokes. Only spokes need their own netmap. */
-    public void retain(FabricStateView view) {
-        spokes.keySet().removeIf(node -> !HubAndSpokeNetmapFactory.isSpoke(view, node));
-    }
-
-    private HubAndSpokeNetmapFactory spokeNetmaps(FabricStateView view) {
-        HubAndSpokeNetmapFactory cached = spokeNetmaps;
-        if (cached == null || !cached.stateVersion().equals(view.stateVersion())) {
-            cached = HubAndSpokeNetmapFactory.of(view);
-            spokeNetmaps = cached;
+        Set<Audience> audiences = factory.audiences();
+        caches.keySet().retainAll(audiences);
+        for (Audience audience : audiences) {
+            if (audience.receiver() == null) {
+                var unused = cache(audience).get(factory);
+            }
         }
-        return cached;
+        refreshedAt = factory.stateVersion();
     }
 
-    /** Caches one signed netmap. Each spoke has its own netmap, and all other nodes share one. */
+    private Optional<Publication> publish(NetmapFactory factory, NodeId node, StateVersion nodeVersion) {
+        return factory.audienceOf(node)
+                .map(audience -> new Publication(
+                        audience, cache(audience).get(factory, nodeVersion, factory.audienceSince(node))));
+    }
+
+    private NetmapCache cache(Audience audience) {
+        return caches.computeIfAbsent(audience, NetmapCache::new);
+    }
+
+    /** Returns the factory, after advancing it to the view if it is older than {@code minVersion}. */
+    private Optional<NetmapFactory> factory(StateVersion minVersion, FabricStateView view) {
+        if (source == null) {
+            source = view.cluster().isEmpty() ? null : new NetmapFactory(view);
+        } else if (source.stateVersion().isBefore(minVersion)) {
+            source.advance(view);
+        }
+        return Optional.ofNullable(source);
+    }
+
+    /** The signed netmap of one audience. */
     private final class NetmapCache {
-        private final Function<FabricStateView, Optional<Netmap>> netmaps;
-        private volatile @Nullable CachedNetmap latest;
+        private final Audience audience;
+        private @Nullable PublishedNetmap published;
 
-        NetmapCache(Function<FabricStateView, Optional<Netmap>> netmaps) {
-            this.netmaps = netmaps;
+        /** The last state version at which the netmap was known to be current. */
+        private StateVersion checkedAt = StateVersion.NONE;
+
+        NetmapCache(Audience audience) {
+            this.audience = audience;
         }
 
-        PublishedNetmap at(FabricStateView view, StateVersion nodeVersion) {
-            return atLeast(view.stateVersion(), view, nodeVersion);
+        PublishedNetmap get(NetmapFactory factory) {
+            return get(factory, StateVersion.NONE, StateVersion.NONE);
         }
 
-        PublishedNetmap atLeast(StateVersion minVersion, FabricStateView view, StateVersion nodeVersion) {
-            CachedNetmap cached = latest;
-            if (cached == null || !isUsable(cached, minVersion, view, nodeVersion)) {
-                cached = publish(minVersion, view, nodeVersion);
-            }
-            return cached.published();
-        }
-
-        private boolean isUsable(
-                CachedNetmap cached, StateVersion minVersion, FabricStateView view, StateVersion nodeVersion) {
-            boolean behindNode = cached.published().stateVersion().isBefore(nodeVersion)
-                    && !view.stateVersion().isBefore(nodeVersion);
-            return cached.published().signer() == signers.get()
-                    && !cached.checkedAt().isBefore(minVersion)
-                    && !behindNode;
-        }
-
-        private synchronized CachedNetmap publish(
-                StateVersion minVersion, FabricStateView view, StateVersion nodeVersion) {
-            CachedNetmap cached = latest;
+        /** A node that has changed its audience needs a later revision than it has, even if this netmap is unchanged. */
+        PublishedNetmap get(NetmapFactory factory, StateVersion nodeVersion, StateVersion audienceSince) {
             NetmapSigner signer = signers.get();
-            if (cached == null) {
-                cached = new CachedNetmap(
-                        PublishedNetmap.of(netmaps.apply(view).orElseThrow(), signer), view.stateVersion());
-            } else if (!isUsable(cached, minVersion, view, nodeVersion)
-                    && !view.stateVersion().isBefore(cached.checkedAt())) {
-                PublishedNetmap previous = cached.published();
-                Netmap current = netmaps.apply(view).orElseThrow();
-                boolean changed = signer != previous.signer() || !current.contentEquals(previous.netmap());
-                boolean behindNode = previous.stateVersion().isBefore(nodeVersion)
-                        && !current.stateVersion().isBefore(nodeVersion);
-                cached = new CachedNetmap(
-                        changed || behindNode ? previous.next(current, signer) : previous, view.stateVersion());
+            if (published == null) {
+                Netmap netmap = factory.netmap(audience);
+                published = audience.receiver() == null
+                        ? PublishedNetmap.of(netmap, signer)
+                        : PublishedNetmap.unshared(netmap, signer);
+            } else {
+                boolean mustSign = signer != published.signer()
+                        || published.stateVersion().isBefore(audienceSince)
+                        || (published.stateVersion().isBefore(nodeVersion)
+                                && !factory.stateVersion().isBefore(nodeVersion));
+                if (mustSign || factory.mayHaveChanged(audience, checkedAt)) {
+                    Netmap netmap = factory.netmap(audience);
+                    published = mustSign || !netmap.contentEquals(published.netmap())
+                            ? published.next(netmap, signer)
+                            : published;
+                }
             }
-            latest = cached;
-            return cached;
+            checkedAt = factory.stateVersion();
+            return published;
         }
 
-        String signed(FabricStateView view) {
-            return compact(at(view, StateVersion.NONE)).signed().base();
-        }
-
-        private synchronized PublishedNetmap compact(PublishedNetmap published) {
-            PublishedNetmap compacted = published.rebase();
-            CachedNetmap cached = latest;
-            if (cached != null && cached.published() == published) {
-                latest = new CachedNetmap(compacted, cached.checkedAt());
-            }
-            return compacted;
+        String compact() {
+            published = Objects.requireNonNull(published).rebase();
+            return published.signed().base();
         }
     }
 }

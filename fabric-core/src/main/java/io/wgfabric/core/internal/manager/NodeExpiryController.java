@@ -79,7 +79,8 @@ final class NodeExpiryController {
     /**
      * Removes an ephemeral node whose grace period has elapsed. The period starts at the last heartbeat that any
      * manager received, but not before this manager became leader, since it may not have the others' gossip yet.
-     * A suspect node is not removed. Quarantined nodes are kept for an operator to inspect.
+     * A suspect node is not removed, nor one that overloaded managers may be shedding.
+     * Quarantined nodes are kept for an operator to inspect.
      */
     private void removeIfOffline(Node node, Instant leaderStart) {
         Instant now = presence.now();
@@ -90,7 +91,9 @@ final class NodeExpiryController {
         Instant silentSince = Collections.max(List.of(
                 presence.silentSince(node.id()), leaderStart, lastQuarantined.getOrDefault(node.id(), leaderStart)));
         Duration grace = node.gracePeriod();
-        if (Duration.between(silentSince, now).compareTo(grace) >= 0 && presence.isSilent(node.id())) {
+        if (Duration.between(silentSince, now).compareTo(grace) >= 0
+                && presence.isSilent(node.id())
+                && !presence.mayBeShed(node.id())) {
             var unused = submitter.submit(
                     "ephemeral:" + node.id(),
                     new RemoveNode(node.id(), MessageCode.EPHEMERAL_NODE_OFFLINE.with(grace.toSeconds())));

@@ -12,7 +12,7 @@ import io.wgfabric.core.internal.command.Command.RotateNodeKey;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.state.InternalCommand.AdvanceRotation;
-import io.wgfabric.protocol.internal.netmap.HubAndSpokeNetmapFactory;
+import io.wgfabric.protocol.internal.netmap.NodeVisibility;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Instant;
@@ -37,6 +37,8 @@ final class NodeKeyRotationController {
 
     /** Nodes that were too slow to acknowledge another node's key change. Skipped until they catch up. */
     private final Set<NodeId> stragglers = new HashSet<>();
+
+    private @Nullable NodeVisibility visibility;
 
     /**
      * The progress of one key rotation phase. Records when this leader first saw the phase and when all other nodes had
@@ -142,9 +144,13 @@ final class NodeKeyRotationController {
     private List<NodeId> unconverged(FabricStateView view, Node rotating, KeyRotation rotation) {
         // Compare epochs too: a node still on a previous epoch has converged on obsolete state.
         StateVersion target = new StateVersion(view.stateVersion().epoch(), rotation.phaseRevision());
+        NodeVisibility current = NodeVisibility.of(view, visibility);
+        visibility = current;
+        NodeVisibility.Scope scope = current.scopeOf(rotating);
         return view.nodes().stream()
                 .filter(Node::isActive)
-                .filter(node -> node.hasAgent() && HubAndSpokeNetmapFactory.affects(view, rotating, node))
+                .filter(node ->
+                        node.hasAgent() && (node.id().equals(rotating.id()) || scope.sees(current.scopeOf(node))))
                 .map(Node::id)
                 .filter(id -> !isConverged(id, target))
                 .toList();
@@ -162,7 +168,8 @@ final class NodeKeyRotationController {
 
     private boolean isSkipped(NodeId id) {
         return stragglers.contains(id)
-                || presence.silence(id).compareTo(presence.timing().rotationSkipAfter()) >= 0;
+                || (presence.silence(id).compareTo(presence.timing().rotationSkipAfter()) >= 0
+                        && presence.isSilent(id));
     }
 
     private void submit(Node node, KeyRotation rotation, boolean abort, List<NodeId> unconverged) {

@@ -18,6 +18,7 @@ import io.wgfabric.core.internal.state.InternalCommand.SetPresharedKeys;
 import io.wgfabric.core.internal.state.PresharedKeyHandler;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
 import io.wgfabric.protocol.internal.crypto.SecretCipher;
+import io.wgfabric.protocol.internal.netmap.NodeVisibility;
 import io.wgfabric.protocol.internal.wire.PresharedKeyRequest;
 import io.wgfabric.protocol.internal.wire.PresharedKeyRequest.PeerPair;
 import io.wgfabric.protocol.internal.wire.PresharedKeyResponse;
@@ -80,7 +81,7 @@ public final class PresharedKeyIssuer {
     }
 
     /**
-     * Issues the pre-shared keys that a node requests for its tunnels. Only tunnels to active cluster members get a
+     * Issues the pre-shared keys that a node requests for its tunnels. Only tunnels to nodes in its netmap get a
      * key. Pairs whose peer or generation this manager does not know yet are omitted.
      *
      * @throws CryptoException if this manager cannot currently unseal the cluster's secrets
@@ -92,10 +93,14 @@ public final class PresharedKeyIssuer {
                 .orElseThrow(() -> new CryptoException("cluster is not bootstrapped yet"));
         Map<Integer, byte[]> secrets = unsealSecrets(view, request);
         List<IssuedKey> issued = new ArrayList<>();
+        NodeVisibility visibility = NodeVisibility.of(view, null);
         for (PeerPair pair : request.pairs()) {
             byte[] secret = secrets.get(pair.generation());
-            boolean active = view.node(pair.peer()).filter(Node::isActive).isPresent();
-            if (secret != null && active && !pair.peer().equals(self)) {
+            boolean visible = view.node(pair.peer())
+                    .filter(Node::isActive)
+                    .flatMap(peer -> view.node(self).filter(node -> visibility.sees(node, peer)))
+                    .isPresent();
+            if (secret != null && visible && !pair.peer().equals(self)) {
                 PeerKey own = new PeerKey(self, pair.ownKey());
                 byte[] key =
                         PresharedKeyDerivation.derive(secret, cluster, own, new PeerKey(pair.peer(), pair.peerKey()));

@@ -134,6 +134,7 @@ public final class RouteFailoverPlanner {
                     && hub.isActive()
                     && hub.isHub()
                     && !hub.isGateway()
+                    && presence.isSilent(hub.id())
                     && presence.silence(hub.id()).compareTo(presence.timing().hubBypassAfter()) >= 0) {
                 commands.add(new InternalCommand.BypassHub(hub.id(), true));
             }

@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -35,6 +36,9 @@ import org.jspecify.annotations.Nullable;
  * is older than its {@linkplain #deadline deadline}, or if it reports that it cannot pass traffic.</strong> A sign of life
  * is a heartbeat or an answered probe. A device has no agent, so its sign of life is a handshake with a gateway, and its
  * deadline is the lifetime of that session.
+ *
+ * <p>A node that misses its deadline while a manager is overloaded or paused stays suspect until it has had time to
+ * reconnect.
  */
 public final class NodePresenceTracker {
 
@@ -124,6 +128,10 @@ public final class NodePresenceTracker {
     private final InstantSource clock;
     private final Instant startedAt;
     private volatile boolean receivedGossip;
+    private volatile int clusterSize;
+    private final OverloadWindow overloads = new OverloadWindow();
+    private final OverloadWindow pauses = new OverloadWindow();
+    private final AtomicBoolean hasUnsharedOverload = new AtomicBoolean();
 
     /** Creates a tracker. The clock must be monotonic, so that setting the time cannot mark nodes offline. */
     public NodePresenceTracker(InstantSource clock, Timing timing) {
@@ -251,7 +259,62 @@ public final class NodePresenceTracker {
 
     /** Returns whether a node is offline because it has missed its deadline, so that its agent is presumably gone. */
     public boolean isSilent(NodeId node) {
-        return silence(node).compareTo(deadline(node)) >= 0;
+        Instant now = clock.instant();
+        Instant since = silentSince(node);
+        // No deadline is shorter, and most nodes pass this cheaper test.
+        if (now.isBefore(since.plus(timing.failoverAfter()))) {
+            return false;
+        }
+        Instant deadline = since.plus(deadline(node));
+        if (now.isBefore(deadline)) {
+            return false;
+        }
+        // A needless failover does less harm than a late one, so an overload does not delay it.
+        boolean canFailOver =
+                last(node).filter(last -> last.heartbeat().forwarding() != null).isPresent();
+        boolean isExcused = pauses.covers(deadline, now) || (!canFailOver && overloads.covers(deadline, now));
+        return !isExcused || !now.isBefore(since.plus(OverloadWindow.MAX_EXCUSED_SILENCE));
+    }
+
+    /** Returns whether a continuing overload may still explain why a node is silent, so that it must not be removed. */
+    public boolean mayBeShed(NodeId node) {
+        return silence(node).compareTo(OverloadWindow.MAX_SILENCE_BEFORE_REMOVAL) < 0
+                && overloads.covers(
+                        silentSince(node).plus(timing.maxOfflineAfter()).plus(Timing.slack(clusterSize)),
+                        clock.instant());
+    }
+
+    /** Records that this manager delays or sheds new connections. The other managers learn of it by gossip. */
+    public void recordOverload() {
+        extendOverload(clock.instant());
+        hasUnsharedOverload.set(true);
+    }
+
+    /** Gives the nodes the time to reconnect for which they back off if all managers have been down. */
+    public void recordStart(int nodes) {
+        clusterSize = nodes;
+        Instant now = clock.instant();
+        overloads.extend(
+                startedAt.plus(timing.offlineAfter()),
+                now.plus(timing.offlineAfter()).plus(Timing.reconnectSpread(clusterSize)));
+    }
+
+    /** Extends the deadlines by the {@link Timing#slack} with which the agents wait for their manager. */
+    public void setClusterSize(int nodes) {
+        clusterSize = nodes;
+    }
+
+    private void extendOverload(Instant now) {
+        overloads.extend(now, now.plus(Timing.MAX_RETRY_DELAY).plus(timing.offlineAfter()));
+    }
+
+    /** Records that this manager has not run for a while, so that signs of life may still be waiting for it. */
+    public void recordPause(Duration pause) {
+        Instant now = clock.instant();
+        pauses.extend(now.minus(pause), now.plus(timing.heartbeatInterval()));
+        // Agents that have lost their streams meanwhile are backing off.
+        overloads.extend(
+                now.minus(pause), now.plus(timing.heartbeatInterval()).plus(Timing.reconnectSpread(clusterSize)));
     }
 
     /**
@@ -262,12 +325,13 @@ public final class NodePresenceTracker {
     public Duration deadline(NodeId node) {
         LastHeartbeat last = heartbeats.get(node);
         if (last == null) {
-            return timing.offlineAfter();
+            return timing.offlineAfter().plus(Timing.slack(clusterSize));
         }
         if (last.heartbeat().forwarding() != null) {
             return timing.failoverAfter();
         }
-        return mayMissAnswer(node, last) ? timing.maxOfflineAfter() : timing.offlineAfter();
+        return Timing.slack(clusterSize)
+                .plus(mayMissAnswer(node, last) ? timing.maxOfflineAfter() : timing.offlineAfter());
     }
 
     /** Returns whether an answer may have been lost by another manager, or by this one before it restarted. */
@@ -311,6 +375,9 @@ public final class NodePresenceTracker {
         Instant now = clock.instant();
         if (!receivedGossip && Duration.between(startedAt, now).compareTo(timing.offlineAfter()) < 0) {
             PresenceGossip.requestHeartbeats(log);
+        }
+        if (hasUnsharedOverload.getAndSet(false)) {
+            PresenceGossip.sendOverload(log);
         }
         PresenceGossip.sendHeartbeats(log, drain(pendingGossip, (node, last) -> toGossip(node, last, now)));
         PresenceGossip.sendTunnelReports(
@@ -364,6 +431,8 @@ public final class NodePresenceTracker {
                     recordPairs(entry.node(), now.minusMillis(Math.max(0, entry.ageMillis())), entry.tunnels());
                 }
             }
+        } else if (datagram instanceof PresenceGossip.Overload) {
+            extendOverload(now);
         } else if (datagram instanceof PresenceGossip.Suspects batch) {
             batch.suspects().stream()
                     .filter(this::isKnown)

@@ -4,7 +4,6 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.protocol.internal.Timing;
-import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.PublishedNetmap;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.lang.System.Logger;
@@ -42,7 +41,7 @@ public final class OutdatedNetmapDetector {
 
     private record PublishedVersion(StateVersion version, Instant since) {}
 
-    /** Recently published netmap versions. Thread-safe. */
+    /** The recently published versions of one node's netmap. Thread-safe. */
     private final class VersionHistory {
         /** Recent netmap versions, oldest first. Every node should have the first one by now. */
         private final Deque<PublishedVersion> versions = new ArrayDeque<>();
@@ -69,13 +68,18 @@ public final class OutdatedNetmapDetector {
     private final LongAdder driftCount = new LongAdder();
     private final LongAdder rejectedCount = new LongAdder();
 
-    private final VersionHistory sharedHistory = new VersionHistory();
-
-    private final Map<NodeId, VersionHistory> spokeHistories = new ConcurrentHashMap<>();
-    private final Duration gracePeriod;
+    private final Map<NodeId, VersionHistory> histories = new ConcurrentHashMap<>();
+    private final Timing timing;
+    private volatile Duration gracePeriod;
 
     public OutdatedNetmapDetector(Timing timing) {
+        this.timing = timing;
         gracePeriod = timing.driftAfter();
+    }
+
+    /** Allows for the time that the nodes of a large cluster take to report a netmap. */
+    public void setClusterSize(int nodes) {
+        gracePeriod = timing.driftAfter().plus(timing.reportSpread(nodes));
     }
 
     /**
@@ -92,10 +96,7 @@ public final class OutdatedNetmapDetector {
             PublishedNetmap published,
             StateVersion stateVersion,
             Instant now) {
-        Netmap.SpokeConfig spoke = published.netmap().spoke();
-        VersionHistory history = spoke == null
-                ? sharedHistory
-                : spokeHistories.computeIfAbsent(spoke.receiver(), id -> new VersionHistory());
+        VersionHistory history = histories.computeIfAbsent(node, id -> new VersionHistory());
         StateVersion expected = history.expectedVersion(published.stateVersion(), now);
         ReportSource source = new ReportSource(node, direct);
         if (direct) {
@@ -193,6 +194,6 @@ public final class OutdatedNetmapDetector {
         lastRejections.keySet().removeIf(node -> !isMember.test(node));
         mismatches.keySet().removeIf(source -> !isMember.test(source.node()));
         rejectionTotals.keySet().removeIf(node -> !isMember.test(node));
-        spokeHistories.keySet().removeIf(node -> !isMember.test(node));
+        histories.keySet().removeIf(node -> !isMember.test(node));
     }
 }

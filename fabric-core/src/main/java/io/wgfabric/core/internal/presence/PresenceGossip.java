@@ -28,7 +28,11 @@ final class PresenceGossip {
     private record AnyDatagram(
             @Nullable List<HeartbeatEntry> heartbeats,
             @Nullable List<TunnelReportEntry> tunnels,
-            @Nullable List<NodeId> suspects) {}
+            @Nullable List<NodeId> suspects,
+            @Nullable Boolean overloaded) {}
+
+    /** A manager's statement that it delays or sheds new connections. */
+    record Overload(boolean overloaded) implements Datagram {}
 
     /** An empty list requests all heartbeats that the receiver knows. */
     record Heartbeats(List<HeartbeatEntry> heartbeats) implements Datagram {
@@ -89,6 +93,10 @@ final class PresenceGossip {
         log.broadcast(Json.write(new Heartbeats(List.of())));
     }
 
+    static void sendOverload(ReplicatedLog log) {
+        log.broadcast(Json.write(new Overload(true)));
+    }
+
     static void sendHeartbeats(ReplicatedLog log, Iterator<HeartbeatEntry> entries) {
         send(log, entries, HEARTBEATS_PER_DATAGRAM, Heartbeats::new);
     }
@@ -122,6 +130,9 @@ final class PresenceGossip {
             }
             if (any.tunnels() != null) {
                 return Optional.of(new TunnelReports(any.tunnels()));
+            }
+            if (Boolean.TRUE.equals(any.overloaded())) {
+                return Optional.of(new Overload(true));
             }
             return Optional.ofNullable(any.suspects()).map(Suspects::new);
         } catch (JacksonException e) {

@@ -299,6 +299,11 @@ public final class FabricStateReplica implements Fabric {
         return workers;
     }
 
+    /** Returns the number of tasks that wait for the {@link #workers}. */
+    public int workerBacklog() {
+        return workers.getQueue().size();
+    }
+
     private CompletionStage<CommandOutcome> propose(
             Actor actor, RequestId request, Command command, Executor appendExecutor) {
         // This replica may not have learned yet that the level was raised.

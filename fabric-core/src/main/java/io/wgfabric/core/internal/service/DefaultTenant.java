@@ -12,7 +12,6 @@ import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.command.Fabric;
 import io.wgfabric.core.internal.state.InternalCommand;
 import io.wgfabric.core.internal.state.TenantIsolationHandler;
-import io.wgfabric.protocol.internal.access.ClusterServices;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
@@ -33,7 +32,7 @@ final class DefaultTenant implements Tenant {
         this.fabric = fabric;
         this.requests = requests;
         this.tokens = tokens;
-        tag = ClusterServices.TENANT_TAG_PREFIX + name;
+        tag = TenantIsolationHandler.TAG_PREFIX + name;
     }
 
     @Override
@@ -49,8 +48,8 @@ final class DefaultTenant implements Tenant {
         if (!spec.role().equals(NodeRole.PEER.text())) {
             throw new IllegalArgumentException("a tenant's join token can admit only peers; use the role 'peer'");
         }
-        if (tags.stream().anyMatch(t -> t.startsWith(ClusterServices.TENANT_TAG_PREFIX))) {
-            throw new IllegalArgumentException("tags that start with '" + ClusterServices.TENANT_TAG_PREFIX
+        if (tags.stream().anyMatch(t -> t.startsWith(TenantIsolationHandler.TAG_PREFIX))) {
+            throw new IllegalArgumentException("tags that start with '" + TenantIsolationHandler.TAG_PREFIX
                     + "' are set automatically; remove them from the join token request");
         }
         return requests.execute(() -> fabric.freshView()

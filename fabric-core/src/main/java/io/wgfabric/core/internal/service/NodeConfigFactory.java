@@ -6,13 +6,15 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.core.NodeConfig;
-import io.wgfabric.protocol.internal.netmap.HubAndSpokeNetmapFactory;
 import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.NetmapFactory;
+import io.wgfabric.protocol.internal.netmap.NetmapFactory.Audience;
 import io.wgfabric.protocol.internal.netmap.NetmapSigner;
-import org.jspecify.annotations.Nullable;
+import java.util.HashMap;
+import java.util.Map;
 
 /**
- * Builds and signs the configurations of one state version. The netmap that mesh nodes share is built and signed at most
+ * Builds and signs the configurations of one state version. A netmap that nodes share is built and signed at most
  * once. Thread-safe.
  *
  * <p>Every configuration carries exactly this version, so the versions of linearizable reads never decrease, whichever
@@ -22,11 +24,12 @@ import org.jspecify.annotations.Nullable;
 final class NodeConfigFactory {
     private final FabricStateView view;
     private final NetmapSigner signer;
-    private @Nullable HubAndSpokeNetmapFactory spokes;
-    private @Nullable Netmap shared;
-    private @Nullable String signedShared;
+    private final NetmapFactory netmaps;
+    private final Map<Audience, Netmap> shared = new HashMap<>();
+    private final Map<Audience, String> signedShared = new HashMap<>();
 
     NodeConfigFactory(FabricStateView view, NetmapSigner signer) {
+        netmaps = new NetmapFactory(view);
         this.view = view;
         this.signer = signer;
     }
@@ -43,29 +46,19 @@ final class NodeConfigFactory {
     /** Returns a node's netmap, or throws {@link CommandRejectedException} if the node gets none. */
     synchronized Netmap netmap(NodeId node) {
         requireRecipient(node);
-        if (HubAndSpokeNetmapFactory.isSpoke(view, node)) {
-            if (spokes == null) {
-                spokes = HubAndSpokeNetmapFactory.of(view);
-            }
-            return spokes.of(node);
-        }
-        if (shared == null) {
-            shared = Netmap.of(view).orElseThrow();
-        }
-        return shared;
+        Audience audience = netmaps.audienceOf(node).orElseThrow();
+        return audience.receiver() == null
+                ? shared.computeIfAbsent(audience, netmaps::netmap)
+                : netmaps.netmap(audience);
     }
 
     /** Signs the netmap that {@link #netmap} returned for a node. */
-    NodeConfig sign(NodeId node, Netmap netmap) {
-        String text = netmap.spoke() == null ? signShared(netmap) : signer.sign(netmap);
+    synchronized NodeConfig sign(NodeId node, Netmap netmap) {
+        Audience audience = netmaps.audienceOf(node).orElseThrow();
+        String text = audience.receiver() == null
+                ? signedShared.computeIfAbsent(audience, key -> signer.sign(netmap))
+                : signer.sign(netmap);
         return new DefaultNodeConfig(netmap, netmap.member(node).orElseThrow(), text);
-    }
-
-    private synchronized String signShared(Netmap netmap) {
-        if (signedShared == null) {
-            signedShared = signer.sign(netmap);
-        }
-        return signedShared;
     }
 
     private void requireRecipient(NodeId id) {

@@ -129,7 +129,13 @@ public final class NodeJoinService {
                 request.endpoints(),
                 request.services());
         Actor actor = new Actor(Actor.Kind.TOKEN, token.id().text(), remoteAddress);
-        return removePredecessor(actor, requestId, command, clock.instant().plus(replacementTimeout))
+        return removePredecessor(
+                        actor,
+                        requestId,
+                        command,
+                        clock.instant()
+                                .plus(replacementTimeout)
+                                .plus(Timing.slack(fabric.view().nodes().size())))
                 .thenCompose(
                         ignored -> admit(actor, requestId, command, () -> commit(actor, requestId, command, tlsKey)))
                 .whenComplete((response, failure) -> logResult(actor, requestId, response, failure));
@@ -266,15 +272,12 @@ public final class NodeJoinService {
     }
 
     private JoinResponse buildResponse(FabricStateView view, NodeId id, Revision minRevision, Bytes certificate) {
-        Node node = view.node(id)
-                .filter(member -> !member.isQuarantined())
-                .orElseThrow(() -> new CommandRejectedException(new CommandRejection(
-                        Reason.NODE_UNKNOWN,
-                        "this node was removed or quarantined after it joined; contact the cluster operator")));
+        Node node =
+                view.node(id).filter(member -> !member.isQuarantined()).orElseThrow(NodeJoinService::excludedAfterJoin);
         SignedNetmap netmap = node.isPending()
                 ? null
                 : netmaps.atLeast(new StateVersion(view.stateVersion().epoch(), minRevision), view, id)
-                        .orElseThrow()
+                        .orElseThrow(NodeJoinService::excludedAfterJoin)
                         .signed();
         boolean manager = node.role() == NodeRole.MGMT;
         List<String> replication = manager
@@ -294,5 +297,11 @@ public final class NodeJoinService {
                 netmap == null || netmap.deltas().isEmpty() ? null : netmap.deltas(),
                 manager ? sealingKey.apply(view) : null,
                 replication);
+    }
+
+    private static CommandRejectedException excludedAfterJoin() {
+        return new CommandRejectedException(new CommandRejection(
+                Reason.NODE_UNKNOWN,
+                "this node was removed or quarantined after it joined; contact the cluster operator"));
     }
 }

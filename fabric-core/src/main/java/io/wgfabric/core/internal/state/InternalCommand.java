@@ -369,7 +369,7 @@ public sealed interface InternalCommand extends Command.Internal {
 
     /**
      * Creates an isolated group of nodes (a tenant). The group consists of the nodes with the given tag. The command
-     * atomically switches to the hub topology and adds an ACL rule that lets those nodes reach each other. Idempotent.
+     * adds an ACL rule that lets those nodes reach each other. Idempotent.
      */
     record AddTenant(String tag) implements InternalCommand {
         public AddTenant {

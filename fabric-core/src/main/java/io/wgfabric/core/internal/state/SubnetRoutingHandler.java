@@ -36,9 +36,7 @@ final class SubnetRoutingHandler {
         if (hubTopology && tx.nodes().values().stream().noneMatch(SubnetRoutingHandler::isHub)) {
             return rejected("mesh", Reason.INVALID, MessageCode.TOPOLOGY_NEEDS_HUB);
         }
-        if (!hubTopology && TenantIsolationHandler.hasAnyTenant(cluster)) {
-            return rejected("mesh", Reason.INVALID, MessageCode.TOPOLOGY_CANNOT_ISOLATE_TENANTS);
-        }
+
         tx.cluster = cluster.withMeshSettings(command.settings());
         tx.events.add(new Event.MeshSettingsSet(command.settings()));
         Duration every = command.settings().rotateEvery();

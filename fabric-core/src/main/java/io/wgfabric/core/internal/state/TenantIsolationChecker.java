@@ -53,7 +53,7 @@ final class TenantIsolationChecker {
     /** The tenants that have a node or a usable token. */
     private final NavigableSet<String> populated = new TreeSet<>();
 
-    /** The nodes and tokens that see several tenants, because they belong to several or are a hub. */
+    /** The nodes and tokens that see several tenants, because they belong to several or are a hub or exit node. */
     private final NavigableSet<String> sharedMembers = new TreeSet<>();
 
     private final SortedMap<String, NavigableSet<String>> tenantsBySelector = new TreeMap<>();
@@ -73,7 +73,8 @@ final class TenantIsolationChecker {
         tenants.forEach(
                 tenant -> List.of("*", "role:peer", "tag:" + tenant).forEach(selector -> addMatch(selector, tenant)));
         for (Node node : nodes) {
-            for (String tenant : addMember(node.id().text(), node.role(), node.tags(), node.isHub())) {
+            boolean isExitNode = node.routing().approved().stream().anyMatch(route -> route.length() == 0);
+            for (String tenant : addMember(node.id().text(), node.role(), node.tags(), node.isHub() || isExitNode)) {
                 if (!node.isPending()) {
                     addMatch("node:" + node.name(), tenant);
                 }
@@ -140,9 +141,9 @@ final class TenantIsolationChecker {
     }
 
     /** Records which tag and role selectors match a node or token, and returns its tenants. */
-    private List<String> addMember(String member, NodeRole role, Set<String> tags, boolean hub) {
+    private List<String> addMember(String member, NodeRole role, Set<String> tags, boolean servesOthers) {
         List<String> own = tags.stream().filter(tenants::contains).toList();
-        if (own.size() > (hub ? 0 : 1)) {
+        if (own.size() > (servesOthers ? 0 : 1)) {
             sharedMembers.add(member);
         }
         for (String tenant : own) {

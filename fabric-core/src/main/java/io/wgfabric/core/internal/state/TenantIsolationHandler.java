@@ -7,13 +7,9 @@ import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.Cluster;
-import io.wgfabric.api.internal.state.MeshSettings;
-import io.wgfabric.api.internal.state.Topology;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
-import io.wgfabric.core.internal.command.Event;
-import io.wgfabric.protocol.internal.access.ClusterServices;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -21,25 +17,21 @@ import java.util.Set;
 /** Handles the creation of tenants. A tenant has no state of its own: it consists of a tag and an ACL rule. */
 public final class TenantIsolationHandler {
 
+    /** The start of the tag that makes a node part of a tenant. */
+    public static final String TAG_PREFIX = "tenant:";
+
     private TenantIsolationHandler() {}
 
     /** Returns whether a tenant with this tag exists. A tenant is an isolated group of nodes. */
     public static boolean hasTenant(Cluster cluster, String tag) {
-        return cluster.meshSettings().topology() == Topology.HUB
-                && rules(cluster).contains(tenantRule(tag));
-    }
-
-    static boolean hasAnyTenant(Cluster cluster) {
-        return rules(cluster).stream().flatMap(rule -> rule.from().stream()).anyMatch(TenantIsolationHandler::isTenant);
+        return rules(cluster).contains(tenantRule(tag));
     }
 
     /** Returns whether a policy selector is the tag of a tenant. */
     public static boolean isTenant(PolicySelector selector) {
-        return selector.kind() == PolicySelector.Kind.TAG
-                && selector.value().startsWith(ClusterServices.TENANT_TAG_PREFIX);
+        return selector.kind() == PolicySelector.Kind.TAG && selector.value().startsWith(TAG_PREFIX);
     }
 
-    /** Adds a tenant. A hub is not required yet, but the tenant's nodes cannot reach each other until there is one. */
     static CommandHandlerResult add(StateTransaction tx, InternalCommand.AddTenant command) {
         String tag = command.tag();
         Message error = TokenHandler.validate(Set.of(tag));
@@ -47,11 +39,7 @@ public final class TenantIsolationHandler {
             return rejected("tenant", Reason.INVALID, error);
         }
         Cluster cluster = tx.requireCluster();
-        if (cluster.meshSettings().topology() != Topology.HUB) {
-            MeshSettings hubSettings = cluster.meshSettings().withTopology(Topology.HUB);
-            tx.cluster = cluster.withMeshSettings(hubSettings);
-            tx.events.add(new Event.MeshSettingsSet(hubSettings));
-        }
+
         List<AccessRule> rules = new ArrayList<>(rules(cluster));
         if (rules.contains(tenantRule(tag))) {
             return accepted(tag, MessageCode.TENANT_EXISTS);

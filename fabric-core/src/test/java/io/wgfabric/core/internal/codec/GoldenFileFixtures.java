@@ -445,7 +445,26 @@ public final class GoldenFileFixtures {
                         null,
                         null,
                         GATEWAYS,
+                        null,
                         null));
+        netmaps.put(
+                "netmap-1-hidden-routes",
+                new Netmap(
+                        CLUSTER,
+                        1,
+                        REVISION,
+                        1420,
+                        POOLS,
+                        List.of(),
+                        1,
+                        null,
+                        null,
+                        null,
+                        List.of(),
+                        null,
+                        null,
+                        null,
+                        List.of(Prefix.parse("192.168.9.0/24"))));
         return netmaps;
     }
 
@@ -490,7 +509,7 @@ public final class GoldenFileFixtures {
             return new Netmap(CLUSTER, 2, REVISION, 1420, POOLS, members, 1, null, Topology.HUB, spoke);
         }
         List<AccessRule> rules = POLICY.expandedRules();
-        return new Netmap(CLUSTER, 2, REVISION, 1420, POOLS, members, 1, null, null, null, rules, DNS, null, 1);
+        return new Netmap(CLUSTER, 2, REVISION, 1420, POOLS, members, 1, null, null, null, rules, DNS, null, 1, null);
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.wgfabric.core.internal.presence;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeId;
@@ -308,5 +309,47 @@ class NodePresenceTrackerTest {
         Heartbeat expired = last.heartbeatAsOf(now.plusSeconds(330));
         assertEquals(new TrafficStats(472L, null, 1, 2), expired.traffic());
         assertEquals(0, expired.peers());
+    }
+
+    @Test
+    void overloadOfAnyManagerExcusesOnlyNewSilence() {
+        NodeId longGone = NodeId.of(2);
+        presence.recordHeartbeat(longGone, heartbeat(1));
+        now = now.plusSeconds(60);
+        presence.recordHeartbeat(NODE, heartbeat(1));
+        NodePresenceTracker other = new NodePresenceTracker(clock, Timing.DEFAULT);
+        other.recordOverload();
+        other.gossip(ReplicatedLogStub.create(datagram -> presence.onGossip("m2", datagram)));
+
+        now = now.plus(Timing.MAX_RETRY_DELAY);
+        assertEquals(Status.SUSPECT, presence.status(NODE));
+        assertEquals(Status.OFFLINE, presence.status(longGone));
+
+        now = now.plus(Timing.DEFAULT.offlineAfter());
+        assertEquals(Status.OFFLINE, presence.status(NODE));
+        assertFalse(presence.mayBeShed(NODE));
+    }
+
+    @Test
+    void endlessOverloadHidesAFailureOnlyForAWhile() {
+        presence.recordHeartbeat(NODE, heartbeat(1));
+        for (int second = 0; second < OverloadWindow.MAX_EXCUSED_SILENCE.toSeconds(); second++) {
+            assertFalse(presence.isOffline(NODE));
+            presence.recordOverload();
+            now = now.plusSeconds(1);
+        }
+        assertTrue(presence.isOffline(NODE));
+        assertTrue(presence.mayBeShed(NODE), "an ephemeral node must not be removed yet");
+    }
+
+    @Test
+    void pausedManagerWaitsForPendingHeartbeats() {
+        presence.recordHeartbeat(NODE, heartbeat(1));
+        now = now.plusSeconds(30);
+        presence.recordPause(Duration.ofSeconds(30));
+        assertEquals(Status.SUSPECT, presence.status(NODE));
+
+        now = now.plus(Timing.DEFAULT.heartbeatInterval());
+        assertEquals(Status.OFFLINE, presence.status(NODE));
     }
 }

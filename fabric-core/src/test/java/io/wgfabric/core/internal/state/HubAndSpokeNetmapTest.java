@@ -30,9 +30,9 @@ import io.wgfabric.core.internal.replica.ReplicatedStateView;
 import io.wgfabric.protocol.internal.access.FilterRule;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
-import io.wgfabric.protocol.internal.netmap.HubAndSpokeNetmapFactory;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.NetmapSigner;
+import io.wgfabric.protocol.internal.netmap.NodeVisibility;
 import io.wgfabric.protocol.internal.netmap.PublishedNetmap;
 import io.wgfabric.protocol.internal.netmap.SubnetRouteFilter;
 import java.time.Instant;
@@ -149,11 +149,9 @@ class HubAndSpokeNetmapTest {
         assertSame(spoke2Netmap, netmapFor(2));
         assertNotSame(spoke3Netmap, netmapFor(3));
         assertNotSame(hubNetmap, netmapFor(1));
-        assertTrue(HubAndSpokeNetmapFactory.affects(view(), node(3), node(1)));
-        assertFalse(HubAndSpokeNetmapFactory.affects(view(), node(3), node(2)));
-        assertTrue(
-                HubAndSpokeNetmapFactory.affects(view(), node(1), node(2)),
-                "a change to a hub must affect every spoke");
+        assertTrue(NodeVisibility.of(view(), null).sees(node(3), node(1)));
+        assertFalse(NodeVisibility.of(view(), null).sees(node(3), node(2)));
+        assertTrue(NodeVisibility.of(view(), null).sees(node(1), node(2)), "a change to a hub must affect every spoke");
 
         setEndpoint(1, "192.0.2.9");
 
@@ -219,7 +217,7 @@ class HubAndSpokeNetmapTest {
 
         assertSame(netmapFor(1), netmapFor(2));
         assertFalse(before.netmap().isFor(NodeId.of(1)));
-        publisher.retain(view());
+        publisher.refresh(view());
         setTopology(Topology.HUB);
         assertEquals(members(before), members(netmapFor(2)));
     }

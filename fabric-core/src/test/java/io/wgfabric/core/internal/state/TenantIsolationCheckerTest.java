@@ -114,11 +114,13 @@ class TenantIsolationCheckerTest {
         createTenants("a", "b");
         List.of("tag:shared", "node:shared", "192.168.7.9").forEach(to -> machine.commit(addRule("*", to, false)));
         Prefix subnet = Prefix.parse("192.168.7.0/24");
-        machine.commit(new InternalCommand.AdvertiseRoutes(NodeId.of(1), List.of(subnet, Prefix.parse("10.0.0.0/24"))));
+        machine.commit(new InternalCommand.AdvertiseRoutes(
+                NodeId.of(1), List.of(subnet, Prefix.parse("10.0.0.0/24"), Prefix.parse("0.0.0.0/0"))));
 
         assertRejected("only one", tag(1, "tenant:a", "tenant:b"));
         assertRejected("only one", token("tenant:a", "tenant:b"));
-        assertRejected("a hub none", new Command.SetHub(NodeId.of(1), true));
+        assertRejected("exit node none", new Command.ApproveRoutes(NodeId.of(1), List.of(Prefix.parse("0.0.0.0/0"))));
+        assertRejected("a hub or", new Command.SetHub(NodeId.of(1), true));
         assertRejected("rule 3", tag(1, "tenant:a", "shared"));
         assertRejected("rule 3", token("tenant:a", "shared"));
         assertRejected("rule 4", new Command.RenameNode(NodeId.of(1), new NodeName("shared")));

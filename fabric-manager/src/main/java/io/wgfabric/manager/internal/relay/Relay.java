@@ -12,7 +12,7 @@ import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.http.RestResponse;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
-import io.wgfabric.protocol.internal.netmap.HubAndSpokeNetmapFactory;
+import io.wgfabric.protocol.internal.netmap.NodeVisibility;
 import io.wgfabric.protocol.internal.relay.CheckEnvelope;
 import io.wgfabric.protocol.internal.relay.RelayFrame;
 import io.wgfabric.protocol.internal.relay.RelayKeepalive;
@@ -77,6 +77,8 @@ public final class Relay implements AutoCloseable {
     /** The registration number with which a new session starts. No session that has ended has used it. */
     private long firstRegistration;
 
+    private @Nullable NodeVisibility visibility;
+
     private static final class Session {
         final NodeId node;
         final long bits;
@@ -108,8 +110,9 @@ public final class Relay implements AutoCloseable {
         // The node's status in the cluster state that was checked last.
         @Nullable Revision checked;
 
-        boolean isActive;
-        boolean isSpoke;
+        /** Null unless the node is active. */
+        NodeVisibility.@Nullable Scope scope;
+
         boolean wasContacted;
 
         Session(NodeId node, long registration) {
@@ -286,23 +289,26 @@ public final class Relay implements AutoCloseable {
                 .relayMbpsOrDefault();
     }
 
-    /** Two spokes, and thus two tenants, have no tunnel. A frame to the sender itself tests its transport. */
+    /** Only nodes that see each other have a tunnel. A frame to the sender itself tests its transport. */
     private boolean mayConnect(Session source, Session destination) {
         FabricStateView view = state.get();
-        return check(source, view)
-                && check(destination, view)
-                && (source.bits == destination.bits || !source.isSpoke || !destination.isSpoke);
+        NodeVisibility.Scope from = scopeOf(source, view);
+        NodeVisibility.Scope to = scopeOf(destination, view);
+        return from != null && to != null && (source.bits == destination.bits || from.sees(to));
     }
 
-    /** Updates a session from the cluster state. Returns whether its node is still active. */
-    private static boolean check(Session session, FabricStateView view) {
+    /** Updates a session from the cluster state. Returns null if its node is no longer active. */
+    private NodeVisibility.@Nullable Scope scopeOf(Session session, FabricStateView view) {
         if (!view.revision().equals(session.checked)) {
             session.checked = view.revision();
             session.wasContacted = false;
-            session.isActive = isActive(view, session.node);
-            session.isSpoke = HubAndSpokeNetmapFactory.isSpoke(view, session.node);
+            visibility = NodeVisibility.of(view, visibility);
+            session.scope = view.node(session.node)
+                    .filter(Node::isActive)
+                    .map(visibility::scopeOf)
+                    .orElse(null);
         }
-        return session.isActive;
+        return session.scope;
     }
 
     private static boolean isActive(FabricStateView view, NodeId node) {
@@ -338,7 +344,7 @@ public final class Relay implements AutoCloseable {
         expiry.schedule(RelayKeepalive.REFRESH_INTERVAL_MILLIS);
         long now = UdpEventLoop.nowMillis();
         for (Session session : List.copyOf(sessions.values())) {
-            if (now - session.refreshedMillis > SESSION_TIMEOUT_MILLIS || !check(session, state.get())) {
+            if (now - session.refreshedMillis > SESSION_TIMEOUT_MILLIS || scopeOf(session, state.get()) == null) {
                 remove(session, "the relay session has expired");
             }
         }

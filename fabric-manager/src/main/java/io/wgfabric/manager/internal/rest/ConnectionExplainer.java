@@ -21,6 +21,7 @@ import io.wgfabric.protocol.internal.access.ClusterServices;
 import io.wgfabric.protocol.internal.access.TrafficSourceOrDestination;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import io.wgfabric.protocol.internal.netmap.NodeVisibility;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.util.ArrayList;
 import java.util.List;
@@ -167,17 +168,23 @@ final class ConnectionExplainer {
     private List<PortRange> servicePorts(Party source, Party target) {
         boolean toGateway = target.location() == Location.GATEWAY;
         List<PortRange> ports = new ArrayList<>(toGateway ? GATEWAY_DNS : List.of());
-        if (source.location() == Location.NODE
-                && target.isAgent()
-                && netmap.clusterServices()
-                        .allows(
-                                source.attributes().prefixes().get(0),
-                                target.attributes().prefixes().get(0))) {
+        if (source.location() == Location.NODE && target.isAgent() && mayUseServices(source.node(), target.node())) {
             ports.addAll(ClusterServices.PORTS);
             ports.add(PortRange.parse("icmp"));
             target.node().apiPort().ifPresent(ports::add);
         }
         return ports;
+    }
+
+    private boolean mayUseServices(Member a, Member b) {
+        if (netmap.isHubAndSpoke()) {
+            return a.isInfrastructure()
+                    || b.isInfrastructure()
+                    || netmap.allowsAnyPort(a.flowEndpoint(), b)
+                    || netmap.allowsAnyPort(b.flowEndpoint(), a);
+        }
+        return NodeVisibility.of(view, null)
+                .sees(view.node(a.id()).orElseThrow(), view.node(b.id()).orElseThrow());
     }
 
     /** Locates the source of a connection, or its destination if the source is given. */

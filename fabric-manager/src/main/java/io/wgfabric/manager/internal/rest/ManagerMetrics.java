@@ -107,9 +107,7 @@ final class ManagerMetrics implements AutoCloseable {
                 c -> c.rejections().pendingCount());
         counter(
                 "fabric.netmap.drifts",
-                "Number of times a node fell more than "
-                        + context.presence().timing().driftAfter().toSeconds()
-                        + " seconds behind the cluster's network configuration",
+                "Number of times a node's netmap stayed out of date for longer than propagation explains",
                 c -> c.drift().count());
         counter(
                 "fabric.netmap.rejections",
@@ -237,6 +235,13 @@ final class ManagerMetrics implements AutoCloseable {
     void recordJoin(@Nullable Throwable failure, long nanos) {
         joinLatency.record(nanos, TimeUnit.NANOSECONDS);
         (failure == null ? acceptedJoins : rejectedJoins).increment();
+    }
+
+    void registerHandshakeCounter(String outcome, LongAdder count) {
+        FunctionCounter.builder("fabric.tls.handshakes", count, LongAdder::sum)
+                .description("Number of TLS handshakes that were admitted, shed, or abandoned by the client")
+                .tag("outcome", outcome)
+                .register(registry);
     }
 
     void registerUnauthenticatedGauge(IntSupplier count) {

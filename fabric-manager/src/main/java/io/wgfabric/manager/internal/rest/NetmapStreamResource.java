@@ -4,6 +4,7 @@ import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.overloaded;
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.unavailable;
 
+import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
@@ -14,7 +15,9 @@ import io.wgfabric.manager.internal.rest.watch.NetmapStream;
 import io.wgfabric.manager.internal.rest.watch.NetmapUpdate;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
+import java.util.HexFormat;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** Handles {@code GET /v1/watch}, which streams netmap updates as JSON lines. */
 final class NetmapStreamResource {
@@ -75,7 +78,7 @@ final class NetmapStreamResource {
         try {
             if (epoch != null && revision != null && (signer == null || signer.length() <= MAX_SIGNER_LENGTH)) {
                 StateVersion version = new StateVersion(Long.parseLong(epoch), new Revision(Long.parseLong(revision)));
-                return new NetmapUpdate.WatchPosition(version, signer);
+                return new NetmapUpdate.WatchPosition(version, signer, parseDigest(exchange.queryParam("digest")));
             }
         } catch (IllegalArgumentException e) {
             throw invalid("query parameters 'epoch' and 'revision' must be non-negative integers");
@@ -84,5 +87,12 @@ final class NetmapStreamResource {
                 epoch == null || revision == null
                         ? "to resume the stream, set both query parameters 'epoch' and 'revision'"
                         : "query parameter 'signer' must be at most " + MAX_SIGNER_LENGTH + " characters");
+    }
+
+    private static @Nullable Bytes parseDigest(@Nullable String hex) {
+        if (hex != null && !hex.matches("[0-9a-f]{64}")) {
+            throw invalid("query parameter 'digest' must be 64 lowercase hexadecimal digits");
+        }
+        return hex == null ? null : Bytes.of(HexFormat.of().parseHex(hex));
     }
 }

@@ -3,13 +3,13 @@ package io.wgfabric.manager.internal.rest;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.RemovedNode;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.SigningKeyVersions;
 import io.wgfabric.core.internal.command.Fabric;
+import io.wgfabric.core.internal.manager.NetmapPublisher;
 import io.wgfabric.manager.internal.rest.routing.AccessRequirement;
 import io.wgfabric.manager.internal.rest.watch.FairConnectionLimiter;
 import io.wgfabric.manager.internal.rest.watch.IdleNodeUpdateScheduler;
@@ -18,8 +18,7 @@ import io.wgfabric.manager.internal.rest.watch.NetmapStreamKeepalive;
 import io.wgfabric.manager.internal.rest.watch.NetmapUpdate;
 import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.codec.Json;
-import io.wgfabric.protocol.internal.netmap.HubAndSpokeNetmapFactory;
-import io.wgfabric.protocol.internal.netmap.PublishedNetmap;
+import io.wgfabric.protocol.internal.netmap.NetmapFactory.Audience;
 import io.wgfabric.protocol.internal.wire.KeepaliveMode;
 import io.wgfabric.protocol.internal.wire.ProbeMessages.ProbeInstruction;
 import java.lang.System.Logger;
@@ -28,7 +27,13 @@ import java.nio.charset.StandardCharsets;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -43,7 +48,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends netmap updates to all nodes that have an open update stream to this manager. One thread detects a change, has
- * it signed and encoded once, and hands it to every stream; other threads encrypt and send it. A slow client therefore
+ * it signed and encoded once per audience, and hands it to the streams; other threads encrypt and send it. A slow client therefore
  * never blocks the state machine or other clients.
  */
 public final class NetmapUpdateSender implements AutoCloseable {
@@ -86,23 +91,40 @@ public final class NetmapUpdateSender implements AutoCloseable {
     private final RestApiDependencies context;
     private final Set<NetmapStream> streams = ConcurrentHashMap.newKeySet();
 
-    /** The watch streams of nodes that await approval to join. No netmap reflects changes to their status. */
+    /** The watch streams whose nodes have been notified that they await approval. */
     private final Set<NetmapStream> pendingStreams = ConcurrentHashMap.newKeySet();
 
     private final FairConnectionLimiter<NetmapStream> limiter;
     private final ScheduledExecutorService publisher;
+
+    /** Has its own thread, because agents leave a manager whose keepalives wait behind a large update. */
+    private final ScheduledExecutorService keepalives =
+            Executors.newSingleThreadScheduledExecutor(task -> daemon(task, "fabric-keepalive"));
+
     private final ExecutorService writers;
     private final AtomicBoolean publishing = new AtomicBoolean();
     private final Fabric.Subscription subscription;
     private final long stallNanos;
 
-    // The next seven fields are confined to the publisher thread.
-    private final IdleNodeUpdateScheduler idleNodes = new IdleNodeUpdateScheduler();
+    /** What the nodes of one audience have been sent. */
+    private static final class Channel {
+        final IdleNodeUpdateScheduler idleNodes = new IdleNodeUpdateScheduler();
+        NetmapUpdate latest;
+
+        Channel(NetmapUpdate latest) {
+            this.latest = latest;
+            // The first netmap never waits, and later ones are compared with it.
+            var unused = idleNodes.defer(latest.published(), System.nanoTime());
+        }
+    }
+
+    // The next four fields are confined to the publisher thread.
+    private final Map<Audience, Channel> channels = new HashMap<>();
     private @Nullable Future<?> deferredBroadcast;
-    private @Nullable NetmapUpdate latest;
-    private @Nullable NetmapUpdate lastBroadcast;
     private long publishedNanos = System.nanoTime() - MIN_BATCH_DELAY.toNanos();
     private boolean idleBatching;
+
+    /** Confined to the keepalive thread. */
     private long leaderSeenNanos = System.nanoTime();
 
     private volatile @Nullable String unavailableReason;
@@ -112,15 +134,12 @@ public final class NetmapUpdateSender implements AutoCloseable {
         limiter = new FairConnectionLimiter<>(maxStreams, MAX_STREAMS_PER_NODE, false);
         stallNanos = stallTimeout.toNanos();
         // Initialize before any change occurs; otherwise clients that already have this netmap would need a full one.
-        latest = context.netmaps()
-                .at(context.fabric().view())
-                .map(NetmapUpdate::new)
-                .orElse(null);
+        context.netmaps().refresh(context.fabric().view());
         publisher = Executors.newSingleThreadScheduledExecutor(task -> daemon(task, "fabric-publish"));
         int threads = Math.max(2, Math.min(4, Runtime.getRuntime().availableProcessors()));
         writers = Executors.newFixedThreadPool(threads, task -> daemon(task, "fabric-watch"));
         subscription = context.fabric().watch(view -> onStateChange());
-        var unused = publisher.scheduleWithFixedDelay(this::tick, 500, 500, TimeUnit.MILLISECONDS);
+        var unused = keepalives.scheduleWithFixedDelay(this::tick, 500, 500, TimeUnit.MILLISECONDS);
     }
 
     private static Thread daemon(Runnable task, String name) {
@@ -207,40 +226,11 @@ public final class NetmapUpdateSender implements AutoCloseable {
 
     /** Sends the current netmap to a newly opened stream. A broadcast would multiply traffic in a reconnect storm. */
     private void sendInitial(NetmapStream stream) {
-        FabricStateView view = context.fabric().view();
-        NetmapUpdate current = latestAt(view, stream.position().version());
-        if (current != null) {
-            send(view, stream, current);
-        }
+        send(context.fabric().view(), stream);
         stream.start();
         if (idleBatching) {
             schedulePublish();
         }
-    }
-
-    /** Returns the latest netmap update, or null if none exists. It is cached until the netmap changes. */
-    private @Nullable NetmapUpdate latestAt(FabricStateView view, StateVersion seen) {
-        PublishedNetmap published = context.netmaps().at(view, seen).orElse(null);
-        NetmapUpdate cached = latest;
-        if (published != null && (cached == null || cached.published() != published)) {
-            latest = new NetmapUpdate(published);
-        }
-        return latest;
-    }
-
-    /**
-     * Returns the netmap update to send to one node. Each spoke in a hub-and-spoke topology gets its own. All other
-     * nodes get {@code shared}.
-     */
-    private NetmapUpdate updateFor(FabricStateView view, NetmapStream stream, NetmapUpdate shared) {
-        if (!HubAndSpokeNetmapFactory.isSpoke(view, stream.node())) {
-            return shared;
-        }
-        PublishedNetmap published = context.netmaps()
-                .at(view, stream.node(), stream.position().version())
-                .orElseThrow();
-        NetmapUpdate last = stream.lastUpdate();
-        return last != null && last.published() == published ? last : new NetmapUpdate(published);
     }
 
     private void onStateChange() {
@@ -289,58 +279,82 @@ public final class NetmapUpdateSender implements AutoCloseable {
         idleBatching = false;
         publishedNanos = System.nanoTime();
         FabricStateView view = context.fabric().view();
-        NetmapUpdate current = latestAt(view, latestClientVersion(view));
-        if (current == null) {
-            return;
+        if (streams.isEmpty()) {
+            context.netmaps().refresh(view);
         }
-        // The same instance means that nothing visible to nodes has changed, including membership.
-        if (current == lastBroadcast) {
-            pendingStreams.forEach(stream -> send(view, stream, current));
-        } else {
-            broadcast(view, current);
-        }
-    }
-
-    /** Sends an update to all nodes, except the idle ones for which it can wait. */
-    private void broadcast(FabricStateView view, NetmapUpdate update) {
-        lastBroadcast = update;
-        long now = System.nanoTime();
-        IdleNodeUpdateScheduler.Deferral deferral =
-                idleNodes.defer(update.published(), now).orElse(null);
+        Map<NetmapUpdate, List<NetmapStream>> outdated = new LinkedHashMap<>();
+        Set<Audience> audiences = new HashSet<>();
         for (NetmapStream stream : streams) {
-            if (deferral == null || !isIdle(view, stream.node()) || !canWait(stream, deferral)) {
-                send(view, stream, update);
+            NetmapUpdate update = updateFor(view, stream);
+            if (update == null) {
+                sendExclusion(view, stream);
+                continue;
             }
+            audiences.add(update.audience());
+            if (update != stream.lastUpdate()) {
+                outdated.computeIfAbsent(update, key -> new ArrayList<>()).add(stream);
+            }
+        }
+        channels.keySet().retainAll(audiences);
+        long delayNanos = Long.MAX_VALUE;
+        for (var entry : outdated.entrySet()) {
+            delayNanos = Math.min(delayNanos, broadcast(view, entry.getKey(), entry.getValue()));
         }
         if (deferredBroadcast != null) {
             deferredBroadcast.cancel(false);
         }
-        deferredBroadcast = deferral == null
+        deferredBroadcast = delayNanos == Long.MAX_VALUE
                 ? null
-                : publisher.schedule(
-                        () -> onPublisher(this::publishDeferred), deferral.untilNanos() - now, TimeUnit.NANOSECONDS);
+                : publisher.schedule(this::onStateChange, delayNanos, TimeUnit.NANOSECONDS);
     }
 
-    private void publishDeferred() {
-        FabricStateView view = context.fabric().view();
-        NetmapUpdate current = latestAt(view, latestClientVersion(view));
-        if (current != null) {
-            broadcast(view, current);
+    /**
+     * Sends an update to its receivers, except the idle ones for which it can wait. Returns the nanoseconds until it is
+     * due for those, or {@link Long#MAX_VALUE} if it cannot wait.
+     */
+    private long broadcast(FabricStateView view, NetmapUpdate update, List<NetmapStream> receivers) {
+        long now = System.nanoTime();
+        IdleNodeUpdateScheduler.Deferral deferral = Objects.requireNonNull(channels.get(update.audience()))
+                .idleNodes
+                .defer(update.published(), now)
+                .orElse(null);
+        for (NetmapStream stream : receivers) {
+            if (deferral == null || !isIdle(view, stream.node()) || !canWait(stream, deferral)) {
+                stream.publish(update);
+            }
         }
+        return deferral == null ? Long.MAX_VALUE : deferral.untilNanos() - now;
     }
 
-    /** A node cannot wait if its netmap is unknown here, because it came from a manager that was ahead of this one. */
+    /** Returns the latest update for a stream, or null unless its node is active. It is cached until the netmap changes. */
+    private @Nullable NetmapUpdate updateFor(FabricStateView view, NetmapStream stream) {
+        NetmapPublisher.Publication current = context.netmaps()
+                .publication(view, stream.node(), stream.position().version())
+                .orElse(null);
+        if (current == null) {
+            return null;
+        }
+        pendingStreams.remove(stream);
+        var update = new NetmapUpdate(current.audience(), current.netmap());
+        Channel channel = channels.computeIfAbsent(current.audience(), key -> new Channel(update));
+        if (channel.latest.published() != update.published()) {
+            channel.latest = update;
+        }
+        return channel.latest;
+    }
+
+    /** A spoke cannot wait. Nor can a node whose netmap is unknown here, because it came from a manager that was ahead. */
     private static boolean canWait(NetmapStream stream, IdleNodeUpdateScheduler.Deferral deferral) {
         NetmapUpdate last = stream.lastUpdate();
         return last != null
                 && !last.published().stateVersion().isBefore(stream.position().version())
+                && last.published().netmap().spoke() == null
                 && deferral.appliesTo(stream.node(), last.published());
     }
 
-    /** Returns whether a node has no traffic. Managers, hubs, routers and spokes never count as idle. */
+    /** Returns whether a node has no traffic. Managers, hubs and routers never count as idle. */
     private boolean isIdle(FabricStateView view, NodeId node) {
-        return !HubAndSpokeNetmapFactory.isSpoke(view, node)
-                && view.node(node).filter(NetmapUpdateSender::isActivePlainPeer).isPresent()
+        return view.node(node).filter(NetmapUpdateSender::isActivePlainPeer).isPresent()
                 && context.presence()
                         .last(node)
                         .filter(last -> last.heartbeat().hasOnlyIdleTunnels())
@@ -356,35 +370,21 @@ public final class NetmapUpdateSender implements AutoCloseable {
 
     /** Sends a node any update that waits for it, because a peer that it may not know yet is contacting it. */
     void sendDeferred(NodeId node) {
-        onPublisher(() -> {
-            FabricStateView view = context.fabric().view();
-            for (NetmapStream stream : limiter.ownedBy(node.text())) {
-                NetmapUpdate current = latestAt(view, stream.position().version());
-                if (current != null) {
-                    send(view, stream, current);
-                }
-            }
-        });
+        onPublisher(() -> limiter.ownedBy(node.text())
+                .forEach(stream -> send(context.fabric().view(), stream)));
     }
 
-    /**
-     * Returns the newest netmap version that any connected node has. Spokes are excluded. The version may come from
-     * another manager. Versions ahead of this manager are ignored.
-     */
-    private StateVersion latestClientVersion(FabricStateView view) {
-        StateVersion stateVersion = view.stateVersion();
-        StateVersion latestSeen = StateVersion.NONE;
-        for (NetmapStream stream : streams) {
-            StateVersion seen = stream.position().version();
-            boolean isSpoke = HubAndSpokeNetmapFactory.isSpoke(view, stream.node());
-            if (!isSpoke && latestSeen.isBefore(seen) && !stateVersion.isBefore(seen)) {
-                latestSeen = seen;
-            }
+    private void send(FabricStateView view, NetmapStream stream) {
+        NetmapUpdate update = updateFor(view, stream);
+        if (update == null) {
+            sendExclusion(view, stream);
+        } else {
+            stream.publish(update);
         }
-        return latestSeen;
     }
 
-    private void send(FabricStateView view, NetmapStream stream, NetmapUpdate update) {
+    /** Sends a node the reason why it gets no netmap. If the view is too old to show one, the next change follows at once. */
+    private void sendExclusion(FabricStateView view, NetmapStream stream) {
         Optional<Node> node = view.node(stream.node());
         if (node.isPresent() && node.get().isPending()) {
             if (pendingStreams.add(stream)) {
@@ -398,9 +398,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
             return;
         }
         pendingStreams.remove(stream);
-        if (node.isPresent() && node.get().isActive()) {
-            stream.publish(updateFor(view, stream, update));
-        } else {
+        if (node.filter(Node::isActive).isEmpty()) {
             String reason = node.map(n -> "quarantined: " + n.status().cause())
                     .orElseGet(() -> "removed: "
                             + view.removedNode(stream.node())
@@ -466,6 +464,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
     public void close() {
         subscription.close();
         publisher.shutdownNow();
+        keepalives.shutdownNow();
         streams.forEach(stream -> stream.drop("manager is shutting down"));
         writers.shutdownNow();
     }

@@ -105,8 +105,11 @@ final class NodeConnectivityResource {
     private List<TunnelStatus> activePairs(FabricStateView view, Node node) {
         return node.isActive()
                 ? context.presence().pairs(node.id()).stream()
-                        .filter(report ->
-                                view.node(report.peer()).filter(Node::isActive).isPresent())
+                        .filter(report -> view.node(report.peer()).isPresent()
+                                && context.netmaps().areConnected(view, node.id(), report.peer()))
+                        .filter(report -> report.via() == null
+                                || view.node(report.via()).isEmpty()
+                                || context.netmaps().areConnected(view, node.id(), report.via()))
                         .map(report -> withPresence(node, report))
                         .toList()
                 : List.of();

@@ -17,6 +17,8 @@ import java.util.concurrent.Executor;
 
 /** REST endpoint at which a node joins the cluster. */
 final class NodeJoinResource {
+    /** The backlog from which joins are shed. A longer one could outlast the clients, whose retries would add to it. */
+    private static final int MAX_WORKER_BACKLOG = 256;
 
     private final RestApiDependencies context;
     private final AsyncRestResponder support;
@@ -31,6 +33,9 @@ final class NodeJoinResource {
     }
 
     void join(RestExchange exchange) {
+        if (context.fabric().workerBacklog() > MAX_WORKER_BACKLOG) {
+            throw ProblemDetailsException.overloaded("too many nodes are joining through this manager; retry later");
+        }
         ApiCallerIdentity caller = exchange.caller();
         JoinRequest request;
         try {

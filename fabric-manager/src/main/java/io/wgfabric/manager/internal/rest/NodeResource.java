@@ -165,7 +165,10 @@ final class NodeResource {
                     .connection()
                     .keepOpenFor(context.presence().timing().idleHeartbeatInterval());
         }
-        exchange.sendJson(200, new HeartbeatResponse(monitoring, probed));
+        exchange.sendJson(
+                200,
+                new HeartbeatResponse(
+                        monitoring, probed, context.fabric().view().nodes().size()));
     }
 
     /**

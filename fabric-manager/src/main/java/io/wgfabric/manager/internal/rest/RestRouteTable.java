@@ -183,6 +183,10 @@ final class RestRouteTable {
                                 "Thumbprint of the key that signed the node's latest netmap. If it matches the"
                                         + " current signing key, the manager can send only the changes;"
                                         + " otherwise it sends a full netmap.")
+                        .query(
+                                "digest",
+                                String.class,
+                                "Hexadecimal digest of that netmap, by which a restarted manager recognizes it.")
                         .produces("application/x-ndjson"),
                 route(POST, "/v1/heartbeat", nodes::heartbeat, NODE, PENDING)
                         .named(ApiTag.AGENT, "sendHeartbeat")

@@ -17,9 +17,11 @@ import io.wgfabric.manager.internal.rest.routing.RequestRouter;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.crypto.ClusterTrustManager;
+import io.wgfabric.protocol.internal.crypto.ProvisionalCertificate;
 import io.wgfabric.protocol.internal.ratelimit.RateLimiter;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -32,6 +34,7 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -124,12 +127,29 @@ public final class RestService implements RequestHandler, AutoCloseable {
         // Clients compare their clocks with the one used to validate certificates and tokens.
         headers.put("Date", HTTP_DATE.format(context.clock().instant()));
         return CompletableFuture.completedFuture(request)
-                .thenCompose(received -> route(received, headers))
+                .thenCompose(received -> route(withIssuedCertificate(received), headers))
                 .exceptionally(failure -> reject(request, failure))
                 .thenApply(response -> {
                     headers.putAll(response.headers());
                     return new RestResponse(response.status(), headers, response.body(), response.stream());
                 });
+    }
+
+    /** Replaces the {@link ProvisionalCertificate} of a node that still uses the connection on which it has joined. */
+    private static RestRequest withIssuedCertificate(RestRequest request) {
+        return ProvisionalCertificate.fromHeader(
+                        request.headers().apply(ProvisionalCertificate.HEADER), request.certificates())
+                .map(issued -> new RestRequest(
+                        request.method(),
+                        request.path(),
+                        request.query(),
+                        request.headers(),
+                        request.body(),
+                        request.remoteAddress(),
+                        new X509Certificate[] {issued},
+                        request.connection(),
+                        request.bodyStream()))
+                .orElse(request);
     }
 
     private CompletionStage<RestResponse> route(RestRequest request, Map<String, String> headers) {
@@ -207,7 +227,7 @@ public final class RestService implements RequestHandler, AutoCloseable {
     @Override
     public Optional<String> callerId(RestRequest request) {
         return auth.callerId(
-                request.certificates(),
+                withIssuedCertificate(request).certificates(),
                 request.headers().apply("Authorization"),
                 RestExchange.cookie(request, WebUiSessionStore.COOKIE),
                 request.remoteAddress());
@@ -216,6 +236,16 @@ public final class RestService implements RequestHandler, AutoCloseable {
     /** Counts a connection that the server closed for exceeding a limit. */
     public void recordDroppedConnection() {
         metrics.recordDroppedConnection();
+    }
+
+    @Override
+    public void reportOverload() {
+        context.presence().recordOverload();
+    }
+
+    /** Exports the number of TLS handshakes that had the given outcome. */
+    public void registerHandshakeCounter(String outcome, LongAdder count) {
+        metrics.registerHandshakeCounter(outcome, count);
     }
 
     public void registerUnauthenticatedGauge(IntSupplier count) {

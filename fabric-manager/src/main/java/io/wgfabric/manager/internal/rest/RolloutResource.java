@@ -44,6 +44,7 @@ final class RolloutResource {
                     .toList();
             return new RolloutResponse(
                     target.revision(),
+                    view.nodes().size(),
                     pending.size(),
                     pending.stream().limit(RolloutResponse.MAX_NODES).toList());
         });

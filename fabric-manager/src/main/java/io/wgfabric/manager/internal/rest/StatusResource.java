@@ -104,10 +104,7 @@ final class StatusResource {
                         ? null
                         : digest.version().revision(),
                 read.staleFlag(),
-                view.nodes().stream()
-                        .filter(Node::isManager)
-                        .map(node -> row(node, log))
-                        .toList(),
+                view.managers().stream().map(node -> row(node, log)).toList(),
                 log.voters().stream().map(id -> nodeId(id, log)).toList(),
                 countByStatus(context, view),
                 countDegraded(view),

@@ -43,6 +43,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
 
     private static final Duration FLUSH_INTERVAL = Duration.ofSeconds(10);
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(2);
+    private static final int NODES_PER_DRIFT_CHECK = 500;
 
     /** The interval between DNS lookups of this manager's own host name. The JVM caches results for 30 s. */
     private static final Duration RESOLVE_INTERVAL = Duration.ofSeconds(10);
@@ -80,6 +81,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
     private volatile @Nullable AdvertisedAddresses published;
 
     private @Nullable TrustBundle savedTrustBundle;
+    private long driftChecks;
 
     // The remaining fields are accessed only by checkMembership.
     private boolean stopping;
@@ -128,12 +130,13 @@ final class ManagerBackgroundTasks implements AutoCloseable {
         FabricStateReplica fabric = context.fabric();
         NodePresenceTracker presence = context.presence();
         RejectedRequestAuditor rejections = context.rejections();
+        presence.recordStart(fabric.view().nodes().size());
         executor.execute(this::runControlLoop);
         schedule(
                 FLUSH_INTERVAL,
                 () -> presence.retain(id -> fabric.view().node(id).isPresent()),
                 () -> context.drift().retain(id -> fabric.view().node(id).isPresent()),
-                () -> context.netmaps().retain(fabric.view()),
+                () -> context.netmaps().refresh(fabric.view()),
                 () -> rejections.flush(fabric, context.self().text()));
         schedule(CHECK_INTERVAL, this::checkMembership);
         schedule(
@@ -172,8 +175,14 @@ final class ManagerBackgroundTasks implements AutoCloseable {
         LeaderControlLoop controller = new LeaderControlLoop(fabric, fabric.log(), context.presence(), fabric::time);
         Fabric.Subscription subscription = fabric.watch(view -> changes.release());
         long lastChangeNanos = System.nanoTime();
+        long lastTickNanos = lastChangeNanos;
         try (subscription) {
             while (!executor.isShutdown()) {
+                Duration sinceLastTick = Duration.ofNanos(System.nanoTime() - lastTickNanos);
+                lastTickNanos += sinceLastTick.toNanos();
+                if (sinceLastTick.compareTo(Timing.RESPONSE_TIMEOUT) >= 0) {
+                    context.presence().recordPause(sinceLastTick);
+                }
                 runAll(controller::tick, () -> context.presence().gossip(fabric.log()));
                 if (changes.drainPermits() > 0) {
                     lastChangeNanos = System.nanoTime();
@@ -204,6 +213,13 @@ final class ManagerBackgroundTasks implements AutoCloseable {
 
     /** Checks that each online node has the expected netmap. It uses the heartbeats that managers share. */
     private void checkDrift() {
+        int clusterSize = context.fabric().view().nodes().size();
+        context.drift().setClusterSize(clusterSize);
+        context.presence().setClusterSize(clusterSize);
+        // A large cluster has a longer grace period, so it can be checked less often.
+        if (driftChecks++ % (1 + clusterSize / NODES_PER_DRIFT_CHECK) != 0) {
+            return;
+        }
         for (Node node : context.fabric().view().nodes()) {
             if (node.isActive()) {
                 context.presence()

@@ -17,6 +17,9 @@ import io.wgfabric.api.internal.state.Topology;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.policy.AccessRule;
+import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.manager.internal.rest.TestManager.JoinedNode;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
@@ -156,6 +159,19 @@ class RelayTest extends ManagerTestBase {
         Client a = new Client("a", Transport.UDP);
         Client b = new Client("b", Transport.UDP);
         manager.submit(new Command.SetMeshSettings(new MeshSettings(Topology.HUB, null)));
+
+        a.send(b, "to b");
+        b.sendAndAwait(b, "last");
+
+        assertEquals(List.of(b.id + " SPARE last"), b.received);
+    }
+
+    @Test
+    void hiddenNodesCannotReachEachOther() throws Exception {
+        Client a = new Client("a", Transport.UDP);
+        Client b = new Client("b", Transport.UDP);
+        var rule = new AccessRule(List.of(PolicySelector.ANY), List.of(PolicySelector.parse("role:manager")), null);
+        manager.submit(new Command.SetPolicy(new AccessPolicy(null, List.of(rule), null)));
 
         a.send(b, "to b");
         b.sendAndAwait(b, "last");

@@ -40,13 +40,17 @@ final class NetstackAccessFactory {
             return new Access(netmap.pools(), owners(netmap), all, all);
         }
         List<Prefix> own = self.addresses().stream().map(Address::toPrefix).toList();
-        ClusterServices services = netmap.clusterServices();
-        boolean isTenant = !Collections.disjoint(services.tenantPeers(), own);
+
+        List<Prefix> serviceClients = PacketFilterConfigFactory.serviceRules(netmap, self).stream()
+                .filter(rule -> !Prefix.intersection(Objects.requireNonNull(rule.to()), own)
+                        .isEmpty())
+                .flatMap(rule -> rule.from().stream())
+                .distinct()
+                .toList();
         Rule loopback = Rule.of(own, List.of(), ALL_PORTS);
-        List<Rule> inbound = new ArrayList<>(
-                List.of(loopback, Rule.of(isTenant ? services.infrastructure() : netmap.pools(), List.of(), PINGS)));
-        List<Rule> outbound = new ArrayList<>(
-                List.of(loopback, Rule.of(netmap.pools(), services.tenantPeers(), ClusterServices.PORTS)));
+        List<Rule> inbound = new ArrayList<>(List.of(loopback, Rule.of(serviceClients, List.of(), PINGS)));
+        List<Rule> outbound =
+                new ArrayList<>(List.of(loopback, Rule.of(netmap.pools(), List.of(), ClusterServices.PORTS)));
         List<Prefix> nonInternet = Stream.of(
                         TrafficSourceOrDestination.NON_INTERNET_PREFIXES, netmap.pools(), netmap.subnetsOfOthers(self))
                 .flatMap(List::stream)

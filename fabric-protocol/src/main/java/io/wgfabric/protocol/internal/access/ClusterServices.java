@@ -1,18 +1,10 @@
 package io.wgfabric.protocol.internal.access;
 
 import io.wgfabric.api.net.PortRange;
-import io.wgfabric.api.net.Prefix;
 import java.util.List;
 
-/**
- * The traffic that agents need between each other, which the access policy therefore always allows: pings and DNS. Immutable.
- *
- * @param tenantPeers the addresses of the peers that belong to a tenant
- * @param infrastructure the addresses of the hubs and managers; only these may use the services of a tenant's peer
- */
-public record ClusterServices(List<Prefix> tenantPeers, List<Prefix> infrastructure) {
-    /** The start of the tag that makes a node part of a tenant. */
-    public static final String TENANT_TAG_PREFIX = "tenant:";
+/** The traffic that agents need, which is always allowed between nodes that the policy connects: pings and DNS. */
+public final class ClusterServices {
 
     /** The TCP port that Java pings when it cannot use ICMP (RFC 862). */
     public static final int ECHO_PORT = 7;
@@ -26,13 +18,5 @@ public record ClusterServices(List<Prefix> tenantPeers, List<Prefix> infrastruct
             PortRange.parse("udp/" + DNS_PORT),
             PortRange.parse("tcp/" + DNS_PORT));
 
-    public ClusterServices {
-        tenantPeers = List.copyOf(tenantPeers);
-        infrastructure = List.copyOf(infrastructure);
-    }
-
-    /** Returns whether the node with one address may use the services of the agent with another. */
-    public boolean allows(Prefix from, Prefix to) {
-        return !tenantPeers.contains(to) || infrastructure.contains(from);
-    }
+    private ClusterServices() {}
 }

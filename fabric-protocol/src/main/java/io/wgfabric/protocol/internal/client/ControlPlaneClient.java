@@ -1,6 +1,7 @@
 package io.wgfabric.protocol.internal.client;
 
 import io.wgfabric.api.ApiProblemType;
+import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.system.SchedulingDelay;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
@@ -9,6 +10,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
 import java.net.http.HttpClient;
+import java.net.http.HttpHeaders;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
@@ -17,12 +19,15 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.net.http.HttpResponse.BodySubscribers;
 import java.net.http.HttpTimeoutException;
 import java.nio.charset.StandardCharsets;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
@@ -66,9 +71,13 @@ public final class ControlPlaneClient implements AutoCloseable {
     private final @Nullable String bearer;
     private final @Nullable String ifMatch;
     private volatile String advertisedManagers = "";
+    private volatile int clusterSize;
 
     /** The manager that served the latest {@link #openStream}, or empty before the first call. */
     private volatile String streamManager = "";
+
+    /** Why the latest {@link #openStream} could not connect to any manager; null if it could. */
+    private volatile @Nullable ControlPlaneException streamConnectFailure;
 
     private final AtomicInteger secondaryFailures = new AtomicInteger();
 
@@ -121,13 +130,37 @@ public final class ControlPlaneClient implements AutoCloseable {
         clients.setTls(newTls);
     }
 
+    /**
+     * Continues as the node that has just joined through this client. The connection of the join stays in use.
+     *
+     * @param tls the context for new connections, which presents the certificate
+     */
+    public void continueAs(X509Certificate certificate, Supplier<SSLContext> tls) {
+        clients.continueAs(certificate, tls);
+    }
+
+    /** Returns the number of nodes as of the last heartbeat, or 0. They all share the managers with this client. */
+    public int clusterSize() {
+        return clusterSize;
+    }
+
+    public void setClusterSize(int nodes) {
+        clusterSize = Math.max(0, nodes);
+    }
+
     public ProxySettings proxies() {
         return clients.proxies();
     }
 
+    private boolean isLargeCluster() {
+        return !Timing.slack(clusterSize).isZero();
+    }
+
     private boolean isSlow() {
         Long since = slowSince;
-        return SchedulingDelay.PROCESS.isStarved()
+        // After an outage of all managers, all nodes connect at once.
+        return streamConnectFailure != null
+                || SchedulingDelay.PROCESS.isStarved()
                 || (since != null && System.nanoTime() - since < SLOW_MODE_DURATION.toNanos());
     }
 
@@ -204,6 +237,8 @@ public final class ControlPlaneClient implements AutoCloseable {
             Duration timeout,
             Duration retryTimeout) {
         long deadline = System.nanoTime() + retryTimeout.toNanos();
+        Backoff backoff = new Backoff();
+        ControlPlaneException unresolved = null;
         boolean longRetry = retryTimeout.equals(LONG_RETRY_TIMEOUT);
         boolean longTimeout = isSlow();
         while (true) {
@@ -225,9 +260,12 @@ public final class ControlPlaneClient implements AutoCloseable {
                     // another manager responds differently.
                     giveUp &= e.status() == ControlPlaneException.UNREACHABLE || e.is(ApiProblemType.NO_MAJORITY);
                     boolean delivered = e.status() != ControlPlaneException.UNREACHABLE
-                            || (longRetry && e.slug().equals(ControlPlaneException.NO_RESPONSE));
+                            || (longRetry
+                                    && (e.slug().equals(ControlPlaneException.NO_RESPONSE)
+                                            || e.is(ApiProblemType.OVERLOADED)));
+                    unresolved = e.hadNoEffect() ? unresolved : e;
                     retryable = delivered ? e : retryable;
-                    unreachable = unreachable == null || unreachable.hadNoEffect() ? e : unreachable;
+                    unreachable = e;
                     canWaitLonger |= recordFailure(client, e);
                 }
             }
@@ -236,10 +274,21 @@ public final class ControlPlaneClient implements AutoCloseable {
                 continue;
             }
             if (retryable == null || giveUp || System.nanoTime() > deadline) {
-                throw Objects.requireNonNull(retryable == null ? unreachable : retryable);
+                ControlPlaneException last = Objects.requireNonNull(retryable == null ? unreachable : retryable);
+                // The caller must not conclude that the request had no effect if any attempt may have had one.
+                throw unresolved != null && last.hadNoEffect() ? unresolved : last;
             }
-            sleepBeforeRetry();
+            sleep(retryDelay(retryable, backoff, Duration.ofNanos(deadline - System.nanoTime())));
         }
+    }
+
+    /** Backs off only from a manager that has too much to do. An election is over sooner than any {@code Retry-After}. */
+    private static Duration retryDelay(ControlPlaneException failure, Backoff backoff, Duration remaining) {
+        if (!failure.isThrottled()) {
+            return RETRY_DELAY;
+        }
+        Duration delay = Collections.min(List.of(backoff.next(failure), remaining));
+        return Collections.max(List.of(delay, failure.retryAfter()));
     }
 
     private <T> T execute(
@@ -253,7 +302,7 @@ public final class ControlPlaneClient implements AutoCloseable {
             Duration timeout) {
         RawResponse response = send(client, manager, request(manager, method, path, body, requestId, timeout));
         if (response.status() >= 400) {
-            throw ControlPlaneException.fromResponse(manager, response.status(), response.body());
+            throw ControlPlaneException.fromResponse(manager, response.status(), response.headers(), response.body());
         }
         if (responseType == Void.class) {
             return cast(responseType, null);
@@ -283,44 +332,68 @@ public final class ControlPlaneClient implements AutoCloseable {
      *     attempt waits 8 s for each)
      */
     public InputStream openStream(String path) {
-        boolean longTimeout = isSlow();
+        boolean longTimeout = isSlow() || isLargeCluster();
         while (true) {
-            ControlPlaneException lastFailure = null;
+            boolean wasShed = false;
+            ControlPlaneException reported = null;
             boolean canWaitLonger = false;
             for (String manager : managers.inOrder()) {
+                // The other managers are probably as busy, so a new connection waits for the next attempt.
+                if (wasShed && !clients.isConnected(manager)) {
+                    continue;
+                }
                 ManagerHttpClient client = clients.get(manager, longTimeout);
                 try {
-                    String requestId = UUID.randomUUID().toString();
-                    HttpRequest request = request(manager, path, requestId)
+                    HttpRequest request = request(
+                                    manager, path, UUID.randomUUID().toString())
                             .timeout(RESPONSE_TIMEOUT)
                             .build();
                     InputStream stream = sendForStream(client, manager, request);
                     managers.prefer(manager);
                     streamManager = manager;
+                    streamConnectFailure = null;
                     return stream;
                 } catch (ControlPlaneException e) {
                     if (e.isRejection()) {
-                        throw e;
+                        throw recordStreamFailure(e);
                     }
-
-                    lastFailure = e;
+                    if (e.isConnectFailure() && e.is(ApiProblemType.OVERLOADED)) {
+                        managers.demote(manager);
+                        wasShed = true;
+                    }
+                    boolean keepsReported = reported != null
+                            && (reported.status() != ControlPlaneException.UNREACHABLE
+                                    || reported.is(ApiProblemType.OVERLOADED));
+                    reported = keepsReported && !e.is(ApiProblemType.OVERLOADED) ? reported : e;
                     canWaitLonger |= recordFailure(client, e);
                 }
             }
-            if (!canWaitLonger) {
-                throw lastFailure == null
-                        ? new ControlPlaneException(0, "unreachable", "no manager addresses are configured")
-                        : lastFailure;
+            if (wasShed || !canWaitLonger) {
+                throw recordStreamFailure(Objects.requireNonNull(reported));
             }
             longTimeout = true;
         }
+    }
+
+    private ControlPlaneException recordStreamFailure(ControlPlaneException failure) {
+        streamConnectFailure =
+                failure.isConnectFailure() && !Thread.currentThread().isInterrupted() ? failure : null;
+        return failure;
+    }
+
+    /**
+     * Returns why the latest {@link #openStream} could not connect, or null if it could. Periodic requests should then wait
+     * for the stream and share its connection, or they would defeat its backoff.
+     */
+    public @Nullable ControlPlaneException streamConnectFailure() {
+        return streamConnectFailure;
     }
 
     /** A random ID for this process. It lets managers detect two agents with the same node identity. */
     private static final String PROCESS_ID = UUID.randomUUID().toString();
 
     @SuppressWarnings("ArrayRecordComponent")
-    private record RawResponse(int status, byte[] body) {}
+    private record RawResponse(int status, HttpHeaders headers, byte[] body) {}
 
     private HttpRequest.Builder request(String manager, String path, String requestId) {
         HttpRequest.Builder builder = HttpRequest.newBuilder(URI.create("https://" + manager + path))
@@ -351,7 +424,7 @@ public final class ControlPlaneClient implements AutoCloseable {
         ResponseBody body = new ResponseBody(MAX_RESPONSE_BYTES);
         HttpResponse<Closeable> response = sendForHeaders(client, manager, request, info -> body);
         response.headers().firstValue(MANAGERS_HEADER).ifPresent(header -> advertisedManagers = header);
-        return new RawResponse(response.statusCode(), readBody(client, manager, request, body));
+        return new RawResponse(response.statusCode(), response.headers(), readBody(client, manager, request, body));
     }
 
     private InputStream sendForStream(ManagerHttpClient client, String manager, HttpRequest request) {
@@ -364,7 +437,7 @@ public final class ControlPlaneClient implements AutoCloseable {
             return stream;
         }
         throw ControlPlaneException.fromResponse(
-                manager, response.statusCode(), readBody(client, manager, request, error));
+                manager, response.statusCode(), response.headers(), readBody(client, manager, request, error));
     }
 
     private HttpResponse<Closeable> sendForHeaders(
@@ -402,8 +475,13 @@ public final class ControlPlaneClient implements AutoCloseable {
     }
 
     public static void sleepBeforeRetry() {
+        sleep(RETRY_DELAY);
+    }
+
+    /** Waits between two attempts. Throws {@link ControlPlaneException} if the thread is interrupted. */
+    public static void sleep(Duration delay) {
         try {
-            Thread.sleep(RETRY_DELAY.toMillis());
+            Thread.sleep(delay.toMillis());
         } catch (InterruptedException e) {
             throw interrupted(e);
         }
@@ -420,7 +498,7 @@ public final class ControlPlaneClient implements AutoCloseable {
             String secondary = addresses.get(1 + Math.floorMod(index + secondaryFailures.get(), addresses.size() - 1));
             HttpRequest request =
                     request(secondary, "POST", path, body, UUID.randomUUID().toString(), timeout);
-            ManagerHttpClient client = clients.get(secondary, isSlow());
+            ManagerHttpClient client = clients.get(secondary, isSlow() || isLargeCluster());
             var unused = client.sendAsync(request, BodyHandlers.discarding()).whenComplete((response, failure) -> {
                 clients.recordAttempt(secondary, client, failure == null);
                 if (failure != null) {

@@ -5,11 +5,14 @@ import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.codec.Json;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.http.HttpConnectTimeoutException;
+import java.net.http.HttpHeaders;
+import java.time.Duration;
 import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
@@ -30,12 +33,16 @@ public final class ControlPlaneException extends RuntimeException {
     /** The JDK's message for a connection that was closed during the TLS handshake. */
     private static final String HANDSHAKE_TERMINATED = "Remote host terminated the handshake";
 
+    /** The TLS alert with which a manager sheds a handshake. The JDK reports it only in a message. */
+    private static final String OVERLOAD_ALERT = "Received fatal alert: internal_error";
+
     /** The status code used when no manager responded. */
     public static final int UNREACHABLE = 0;
 
     private final int status;
     private final String slug;
     private final transient StateVersion asOf;
+    private final Duration retryAfter;
 
     /** The ID of the rejected request as recorded by the managers, or null if unknown. */
     private final transient @Nullable RequestId request;
@@ -45,6 +52,7 @@ public final class ControlPlaneException extends RuntimeException {
         this.status = status;
         this.slug = slug;
         this.asOf = StateVersion.NONE;
+        this.retryAfter = Duration.ZERO;
         this.request = null;
     }
 
@@ -53,23 +61,25 @@ public final class ControlPlaneException extends RuntimeException {
         this.status = original.status;
         this.slug = original.slug;
         this.asOf = original.asOf;
+        this.retryAfter = original.retryAfter;
         this.request = request;
     }
 
     public ControlPlaneException(int status, String slug, String message) {
-        this(status, slug, message, StateVersion.NONE);
+        this(status, slug, message, StateVersion.NONE, Duration.ZERO);
     }
 
-    ControlPlaneException(int status, String slug, String message, StateVersion asOf) {
+    ControlPlaneException(int status, String slug, String message, StateVersion asOf, Duration retryAfter) {
         super(message);
         this.status = status;
         this.slug = slug;
         this.asOf = asOf;
+        this.retryAfter = retryAfter;
         this.request = null;
     }
 
     /** Creates an exception from an error response, whose body may be an RFC 9457 problem document. */
-    static ControlPlaneException fromResponse(String manager, int status, byte[] body) {
+    static ControlPlaneException fromResponse(String manager, int status, HttpHeaders headers, byte[] body) {
         String slug = "http-" + status;
         StateVersion asOf = StateVersion.NONE;
         String detail = "manager " + manager + " returned HTTP status " + status;
@@ -83,9 +93,23 @@ public final class ControlPlaneException extends RuntimeException {
                     new Revision(problem.path("revision").asLong(0)));
         } catch (JacksonException | IllegalArgumentException e) {
             // The body is not a problem document, so only the status is known.
-            return new ControlPlaneException(status, slug, detail, e);
+
         }
-        return new ControlPlaneException(status, slug, detail, asOf);
+        return new ControlPlaneException(status, slug, detail, asOf, parseRetryAfter(headers));
+    }
+
+    /** Parses the delay in seconds (RFC 9110 section 10.2.3). It is bounded, so that no manager can silence a node. */
+    private static Duration parseRetryAfter(HttpHeaders headers) {
+        long seconds = headers.firstValue("Retry-After")
+                .filter(text -> text.matches("[0-9]{1,9}"))
+                .map(Long::parseLong)
+                .orElse(0L);
+        return Duration.ofSeconds(Math.min(seconds, Timing.MAX_RETRY_DELAY.toSeconds()));
+    }
+
+    /** Returns how long the manager asked the client to wait before a retry, or zero. */
+    public Duration retryAfter() {
+        return retryAfter;
     }
 
     /** Creates an exception for a manager that did not respond, with a message that suggests a fix. */
@@ -93,6 +117,10 @@ public final class ControlPlaneException extends RuntimeException {
         if (e instanceof ManagerHttpClient.ProxyException) {
             String message = "cannot connect to manager " + manager + ": " + e.getMessage();
             return new ControlPlaneException(UNREACHABLE, "unreachable", message, e);
+        }
+        if (rootMessage(e).endsWith(OVERLOAD_ALERT)) {
+            String message = "manager " + manager + " is overloaded with new connections; try again later";
+            return new ControlPlaneException(UNREACHABLE, ApiProblemType.OVERLOADED.slug(), message, e);
         }
         if (hasCause(e, SSLHandshakeException.class)
                 && (hasCause(e, EOFException.class) || rootMessage(e).equals(HANDSHAKE_TERMINATED))) {
@@ -171,7 +199,15 @@ public final class ControlPlaneException extends RuntimeException {
 
     /** Returns whether the request definitely had no effect. True if it was rejected or never sent. */
     public boolean hadNoEffect() {
-        return isRejection() || status == TOO_MANY_REQUESTS || (status == UNREACHABLE && !slug.equals(NO_RESPONSE));
+        return isRejection() || status == TOO_MANY_REQUESTS || isConnectFailure();
+    }
+
+    boolean isThrottled() {
+        return status == TOO_MANY_REQUESTS || is(ApiProblemType.OVERLOADED);
+    }
+
+    boolean isConnectFailure() {
+        return status == UNREACHABLE && !slug.equals(NO_RESPONSE);
     }
 
     /** Returns whether no connection could be established through the HTTP proxy. The message says why. */
@@ -183,6 +219,7 @@ public final class ControlPlaneException extends RuntimeException {
     public boolean isTransient() {
         return status == TOO_MANY_REQUESTS
                 || status == SERVICE_UNAVAILABLE
+                || is(ApiProblemType.OVERLOADED)
                 || slug.equals("unreachable")
                 || slug.equals(NO_RESPONSE);
     }

@@ -1,6 +1,7 @@
 package io.wgfabric.protocol.internal.client;
 
 import java.net.http.HttpConnectTimeoutException;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -52,11 +53,21 @@ public final class HttpClientPool {
     }
 
     synchronized void setTls(SSLContext newTls) {
-        tlsSupplier = () -> newTls;
+        replaceTls(() -> newTls);
+        connected.clear();
+    }
+
+    /** Keeps the open connections until they fail, and sends the certificate with their requests. */
+    synchronized void continueAs(X509Certificate certificate, Supplier<SSLContext> newTls) {
+        replaceTls(newTls);
+        connected.values().forEach(client -> client.setIssuedCertificate(certificate));
+    }
+
+    private void replaceTls(Supplier<SSLContext> newTls) {
+        tlsSupplier = newTls;
         tls = null;
         shortTimeoutClient = null;
         longTimeoutClient = null;
-        connected.clear();
     }
 
     private ManagerHttpClient newClient(Duration connectTimeout) {
@@ -71,11 +82,15 @@ public final class HttpClientPool {
         return client == null ? get(longTimeout) : client;
     }
 
+    synchronized boolean isConnected(String manager) {
+        return connected.containsKey(manager);
+    }
+
     synchronized void recordAttempt(String manager, ManagerHttpClient client, boolean responded) {
         if (responded && (client == shortTimeoutClient || client == longTimeoutClient)) {
             connected.put(manager, client);
-        } else {
-            connected.remove(manager);
+        } else if (!responded) {
+            connected.remove(manager, client);
         }
     }
 

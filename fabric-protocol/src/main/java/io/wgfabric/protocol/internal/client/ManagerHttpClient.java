@@ -3,6 +3,7 @@ package io.wgfabric.protocol.internal.client;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.protocol.internal.crypto.ClusterClientHello;
+import io.wgfabric.protocol.internal.crypto.ProvisionalCertificate;
 import io.wgfabric.protocol.internal.system.UnderlayAddressFinder;
 import java.io.Closeable;
 import java.io.IOException;
@@ -18,6 +19,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandler;
 import java.net.http.HttpTimeoutException;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -86,6 +88,7 @@ public final class ManagerHttpClient {
     private final ProxySettings proxies;
     private final Predicate<String> isDirect;
     private final Map<ClientKey, HttpClient> clients = new ConcurrentHashMap<>();
+    private volatile @Nullable String issuedCertificate;
 
     /**
      * @param connectTimeout the timeout for each address
@@ -160,7 +163,18 @@ public final class ManagerHttpClient {
         clients.clear();
     }
 
-    private List<Attempt> attempts(HttpRequest request) {
+    /** Adds a certificate to all further requests; see {@link ProvisionalCertificate}. */
+    void setIssuedCertificate(X509Certificate certificate) {
+        issuedCertificate = ProvisionalCertificate.toHeader(certificate);
+    }
+
+    private List<Attempt> attempts(HttpRequest original) {
+        String certificate = issuedCertificate;
+        HttpRequest request = certificate == null
+                ? original
+                : HttpRequest.newBuilder(original, (name, value) -> true)
+                        .header(ProvisionalCertificate.HEADER, certificate)
+                        .build();
         String manager = request.uri().getRawAuthority();
         Optional<String> proxy = proxies.proxyFor(manager).filter(any -> !isDirect.test(manager));
         String host = UnderlayAddressFinder.hostOf(proxy.orElse(manager));

@@ -19,7 +19,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -35,12 +34,6 @@ public final class NetmapStreamClient implements AutoCloseable {
     private static final String TIMING_PREFIX = "{\"timing\":";
 
     private static final Duration MIN_WATCHDOG_DELAY = Duration.ofMillis(500);
-
-    public static final Duration MIN_BACKOFF = Duration.ofMillis(100);
-    public static final Duration MAX_BACKOFF = Duration.ofSeconds(3);
-
-    /** The maximum reconnect delay for a quarantined node. Managers reject all requests from such a node. */
-    static final Duration MAX_QUARANTINE_BACKOFF = Duration.ofSeconds(30);
 
     private static final Logger LOGGER = System.getLogger(NetmapStreamClient.class.getName());
 
@@ -70,9 +63,8 @@ public final class NetmapStreamClient implements AutoCloseable {
          * Called when a manager rejects this node. For example, the node may not be an active member.
          *
          * @param asOf the state version on which the manager based its decision
-         * @return whether every manager will reject the node until it is readmitted
          */
-        boolean onRejected(String slug, String message, StateVersion asOf);
+        void onRejected(String slug, String message, StateVersion asOf);
     }
 
     /** A JSON message on the stream of netmap updates. A single delta is sent as a raw line instead. */
@@ -143,24 +135,20 @@ public final class NetmapStreamClient implements AutoCloseable {
     }
 
     private void run() {
-        Duration backoff = MIN_BACKOFF;
+        Backoff backoff = new Backoff();
         while (!closed) {
-            Duration maxBackoff = MAX_BACKOFF;
+            ControlPlaneException failure = null;
             try (InputStream stream = connect("/v1/watch" + listener.query())) {
                 lastLineNanos = System.nanoTime();
                 mode = KeepaliveMode.BASIC;
                 activeStream = stream;
                 streamCount.incrementAndGet();
                 listener.onOpen();
-                Duration previousBackoff = backoff;
-                backoff = MIN_BACKOFF;
-                if (!read(stream)) {
-                    backoff = previousBackoff;
-                }
+                read(stream, backoff);
             } catch (ControlPlaneException e) {
+                failure = e;
                 if (e.isRejection()) {
-                    boolean quarantined = listener.onRejected(e.slug(), String.valueOf(e.getMessage()), e.asOf());
-                    maxBackoff = quarantined ? MAX_QUARANTINE_BACKOFF : MAX_BACKOFF;
+                    listener.onRejected(e.slug(), String.valueOf(e.getMessage()), e.asOf());
                 } else {
                     String message = "Cannot open a watch stream to any manager to receive configuration updates: {0}";
                     LOGGER.log(Level.DEBUG, message, e.getMessage());
@@ -171,10 +159,8 @@ public final class NetmapStreamClient implements AutoCloseable {
             } finally {
                 activeStream = null;
             }
-            // Add jitter, so that the agents of a failed manager do not all reconnect at once.
             LockSupport.parkNanos(
-                    backoff.toNanos() / 2 + ThreadLocalRandom.current().nextLong(backoff.toNanos()));
-            backoff = nextBackoff(backoff, maxBackoff);
+                    (failure == null ? backoff.next() : backoff.next(failure, client.clusterSize())).toNanos());
         }
     }
 
@@ -193,23 +179,19 @@ public final class NetmapStreamClient implements AutoCloseable {
         }
     }
 
-    public static Duration nextBackoff(Duration backoff, Duration maxBackoff) {
-        Duration doubled = backoff.multipliedBy(2);
-        return doubled.compareTo(maxBackoff) < 0 ? doubled : maxBackoff;
-    }
-
-    /** Passes netmap updates to the listener until the stream ends. Returns false if the listener rejects one. */
-    private boolean read(InputStream stream) throws IOException {
+    /** Passes netmap updates to the listener until the stream ends, or the listener rejects one. */
+    private void read(InputStream stream, Backoff backoff) throws IOException {
         BufferedReader lines = new BufferedReader(new InputStreamReader(stream, StandardCharsets.UTF_8));
-        String text = lines.readLine();
-        while (text != null && !closed) {
+        for (String text = lines.readLine(); text != null && !closed; text = lines.readLine()) {
             lastLineNanos = System.nanoTime();
             if (!dispatch(text)) {
-                return false;
+                return;
             }
-            text = lines.readLine();
+            // Every stream starts with the timing, even one that fails again and again.
+            if (!text.startsWith(TIMING_PREFIX)) {
+                backoff.reset();
+            }
         }
-        return true;
     }
 
     private boolean dispatch(String text) throws IOException {
@@ -246,8 +228,7 @@ public final class NetmapStreamClient implements AutoCloseable {
             listener.onRelayRefresh();
         }
         if (event.excluded() != null) {
-            var unused =
-                    listener.onRejected("node-" + event.excluded().split(":", 2)[0], event.excluded(), event.asOf());
+            listener.onRejected("node-" + event.excluded().split(":", 2)[0], event.excluded(), event.asOf());
         }
         return true;
     }
@@ -283,7 +264,7 @@ public final class NetmapStreamClient implements AutoCloseable {
             SchedulingDelay.PROCESS.record(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - dueNanos));
             InputStream stream = activeStream;
             long idleNanos = stream == null ? 0 : System.nanoTime() - lastLineNanos;
-            Duration readTimeout = mode.readTimeout(timing);
+            Duration readTimeout = mode.readTimeout(timing).plus(Timing.slack(client.clusterSize()));
             long timeoutNanos = SchedulingDelay.PROCESS.extend(readTimeout.toNanos());
             if (stream != null && idleNanos > timeoutNanos) {
                 lastLineNanos = System.nanoTime();

@@ -14,6 +14,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Flow.Subscription;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Receives the body of an HTTP response, with a size limit and a read timeout. The JDK's request timeout ends when the
@@ -21,9 +22,9 @@ import java.util.concurrent.TimeoutException;
  */
 final class ResponseBody implements BodySubscriber<Closeable>, Closeable {
     private final int maxBytes;
-    private final ByteArrayOutputStream received = new ByteArrayOutputStream();
+    private volatile ByteArrayOutputStream received = new ByteArrayOutputStream();
     private final CompletableFuture<Subscription> subscription = new CompletableFuture<>();
-    private final CompletableFuture<byte[]> content = new CompletableFuture<>();
+    private final CompletableFuture<@Nullable Void> end = new CompletableFuture<>();
 
     ResponseBody(int maxBytes) {
         this.maxBytes = maxBytes;
@@ -38,7 +39,8 @@ final class ResponseBody implements BodySubscriber<Closeable>, Closeable {
         while (true) {
             int size = received.size();
             try {
-                return content.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+                end.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+                return received.toByteArray();
             } catch (ExecutionException e) {
                 throw new IOException(e.getCause());
             } catch (TimeoutException e) {
@@ -75,24 +77,26 @@ final class ResponseBody implements BodySubscriber<Closeable>, Closeable {
 
     @Override
     public void onError(Throwable failure) {
-        content.completeExceptionally(failure);
+        end.completeExceptionally(failure);
     }
 
     @Override
     public void onComplete() {
-        content.complete(received.toByteArray());
+        end.complete(null);
     }
 
-    /** Cancels the transfer, unless it has ended. */
+    /** Cancels the transfer, unless it has ended, and releases the body. */
     @Override
     public void close() {
-        if (!content.isDone()) {
+        if (!end.isDone()) {
             abort("the request was cancelled");
         }
+        // The JDK keeps the first exchange of a connection reachable, and that of a join contains a whole netmap.
+        received = new ByteArrayOutputStream();
     }
 
     private void abort(String reason) {
-        content.completeExceptionally(new IOException(reason));
+        end.completeExceptionally(new IOException(reason));
         var unused = subscription.thenAccept(Subscription::cancel);
     }
 }

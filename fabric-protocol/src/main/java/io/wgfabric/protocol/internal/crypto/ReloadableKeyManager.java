@@ -32,6 +32,11 @@ public final class ReloadableKeyManager extends X509ExtendedKeyManager {
         chain = buildChain(certificate, trustBundle);
     }
 
+    ReloadableKeyManager(PrivateKey key, X509Certificate selfSigned) {
+        this.key = key;
+        chain = List.of(selfSigned);
+    }
+
     /** Presents a new certificate for the same private key in subsequent TLS handshakes. */
     public void replace(X509Certificate certificate, TrustBundle trustBundle) {
         chain = buildChain(certificate, trustBundle);

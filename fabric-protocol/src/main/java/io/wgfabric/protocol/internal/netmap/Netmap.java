@@ -48,9 +48,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The network configuration that managers send to agents. It lists the active nodes, including the receiver. In a full
- * mesh all nodes share one netmap, so it is encoded and signed once and each node derives its own part. In a
- * hub-and-spoke topology each spoke gets its own ({@link HubAndSpokeNetmapFactory}), which omits the other spokes.
+ * The network configuration that managers send to agents. It lists the receiver, and the active nodes that it may see
+ * ({@link NodeVisibility}). Nodes that see the same nodes share one netmap, so it is encoded and signed once, and each of
+ * them derives its own part.
  *
  * <p>An agent ignores fields that it does not know, so a later release can add optional ones. If ignoring a field would
  * let through traffic that it restricts, a netmap that has the field must also set {@code minFeatureLevel}. So must a
@@ -64,11 +64,13 @@ import org.jspecify.annotations.Nullable;
  * @param trustBundle the only CAs to trust from now on, the active one first; null until the first CA rotation
  * @param topology null for {@link Topology#MESH}
  * @param spoke the spoke that this netmap is for; null if it is shared
- * @param rules the ACL rules, with groups expanded; null if there is no access policy and all traffic is allowed
+ * @param rules the receiver's ACL rules, with groups expanded; null if there is no access policy and all traffic is allowed
  * @param dns null for {@link DnsSettings#DEFAULT}
  * @param gateways null if the cluster has never had a gateway
  * @param minFeatureLevel the feature level that an agent must support to enforce this netmap; null for any. A build
  *     that does not support it reads the access policy as empty, which blocks application traffic
+ * @param hiddenRoutes the subnets of hidden routers that the receiver must not reach in another way; null if there are none.
+ *     Queries to an upstream DNS server there would leave unencrypted, and a public subnet would count as the internet
  */
 public record Netmap(
         ClusterId cluster,
@@ -84,7 +86,8 @@ public record Netmap(
         @Nullable List<AccessRule> rules,
         @Nullable DnsSettings dns,
         @Nullable GatewaySettings gateways,
-        @Nullable Integer minFeatureLevel) {
+        @Nullable Integer minFeatureLevel,
+        @Nullable List<Prefix> hiddenRoutes) {
     public static final int DEFAULT_MTU = MeshSettings.DEFAULT_MTU;
 
     public Netmap {
@@ -94,6 +97,7 @@ public record Netmap(
         members = List.copyOf(members);
         trustBundle = trustBundle == null ? null : List.copyOf(trustBundle);
         rules = rules == null ? null : List.copyOf(rules);
+        hiddenRoutes = hiddenRoutes == null || hiddenRoutes.isEmpty() ? null : List.copyOf(hiddenRoutes);
         if (isUnsupported(minFeatureLevel)) {
             rules = List.of();
             spoke = spoke == null ? null : new SpokeConfig(spoke.receiver(), spoke.routes(), List.of());
@@ -131,6 +135,7 @@ public record Netmap(
                 trustBundle,
                 topology,
                 spoke,
+                null,
                 null,
                 null,
                 null,
@@ -184,23 +189,8 @@ public record Netmap(
         Stream<Prefix> ofMembers = members.stream()
                 .filter(member -> !member.id().equals(self.id()))
                 .flatMap(member -> member.subnetRoutes().stream());
-        return Stream.concat(ofMembers, routesViaHubs().stream())
+        return Stream.concat(ofMembers, routesOfUnlistedNodes().stream())
                 .filter(subnet -> subnet.length() > 0 && !self.subnetRoutes().contains(subnet))
-                .toList();
-    }
-
-    /** Returns which members may exchange the traffic that the access policy always allows. */
-    public ClusterServices clusterServices() {
-        return new ClusterServices(
-                addressesOf(member -> member.belongsToTenant() && !member.isInfrastructure()),
-                addressesOf(Member::isInfrastructure));
-    }
-
-    private List<Prefix> addressesOf(Predicate<Member> predicate) {
-        return members.stream()
-                .filter(predicate)
-                .flatMap(member -> member.addresses().stream())
-                .map(Address::toPrefix)
                 .toList();
     }
 
@@ -390,11 +380,8 @@ public record Netmap(
             return new Member(id, name, role, addresses, keys, moved, api, rotation, hub, routes, tags, gateway);
         }
 
-        private boolean belongsToTenant() {
-            return tags != null && tags.stream().anyMatch(tag -> tag.startsWith(ClusterServices.TENANT_TAG_PREFIX));
-        }
-
-        private boolean isInfrastructure() {
+        /** Returns whether every node may use this member's {@link ClusterServices} in the hub topology, and vice versa. */
+        public boolean isInfrastructure() {
             return isHub() || role == NodeRole.MGMT;
         }
 
@@ -454,7 +441,7 @@ public record Netmap(
         }
     }
 
-    /** Builds the netmap that all mesh nodes receive. Empty before bootstrap. Spokes get their own netmap. */
+    /** Builds the complete netmap, which managers receive. Empty before bootstrap. See also {@link NetmapFactory}. */
     public static Optional<Netmap> of(FabricStateView view) {
         return view.cluster().map(cluster -> {
             Set<String> policyTags = policyTags(cluster);
@@ -493,6 +480,7 @@ public record Netmap(
                 cluster.accessPolicy().map(AccessPolicy::expandedRules).orElse(null),
                 cluster.dns().equals(DnsSettings.DEFAULT) ? null : cluster.dns(),
                 cluster.gateways(),
+                null,
                 null);
     }
 
@@ -543,7 +531,8 @@ public record Netmap(
                 null,
                 dns,
                 gateways,
-                minFeatureLevel);
+                minFeatureLevel,
+                hiddenRoutes);
     }
 
     /**
@@ -566,10 +555,6 @@ public record Netmap(
     }
 
     Netmap with(Revision newRevision, List<Member> newMembers) {
-        return with(newRevision, newMembers, spoke);
-    }
-
-    Netmap with(Revision newRevision, List<Member> newMembers, @Nullable SpokeConfig newSpoke) {
         return new Netmap(
                 cluster,
                 epoch,
@@ -580,11 +565,36 @@ public record Netmap(
                 minSignerGeneration,
                 trustBundle,
                 topology,
-                newSpoke,
-                newSpoke == null ? rules : null,
+                spoke,
+                rules,
                 dns,
                 gateways,
-                minFeatureLevel);
+                minFeatureLevel,
+                hiddenRoutes);
+    }
+
+    Netmap scopedTo(
+            List<Member> visible,
+            @Nullable SpokeConfig ownConfig,
+            @Nullable List<AccessRule> ownRules,
+            @Nullable DnsSettings ownDns,
+            List<Prefix> ownRoutes) {
+        return new Netmap(
+                cluster,
+                epoch,
+                revision,
+                mtu,
+                pools,
+                visible,
+                minSignerGeneration,
+                trustBundle,
+                topology,
+                ownConfig,
+                ownRules,
+                ownDns,
+                gateways,
+                minFeatureLevel,
+                ownRoutes);
     }
 
     /** Returns whether a node may use this netmap. False if it was built for another node. */
@@ -595,6 +605,13 @@ public record Netmap(
     /** Returns the subnets that this node reaches through a hub. This node has no tunnel to their routers. */
     public List<Prefix> routesViaHubs() {
         return spoke == null ? List.of() : spoke.routes();
+    }
+
+    /** Returns the {@link #routesViaHubs} and the {@link #hiddenRoutes}. */
+    public List<Prefix> routesOfUnlistedNodes() {
+        return hiddenRoutes == null
+                ? routesViaHubs()
+                : Stream.concat(routesViaHubs().stream(), hiddenRoutes.stream()).toList();
     }
 
     public Optional<Member> member(NodeId id) {
@@ -642,7 +659,8 @@ public record Netmap(
                 gateways == null
                         ? null
                         : new GatewaySettings(gateways.key(), gateways.host(), gateways.port(), List.of()),
-                minFeatureLevel);
+                minFeatureLevel,
+                hiddenRoutes);
     }
 
     public Netmap filterMembers(Predicate<Member> predicate) {

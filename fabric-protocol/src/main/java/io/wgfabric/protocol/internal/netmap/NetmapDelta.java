@@ -66,6 +66,7 @@ public record NetmapDelta(
     }
 
     /** Computes the delta from a netmap to a newer one of the same cluster. Both must have the same epoch. */
+    @SuppressWarnings("ReferenceEquality") // Netmaps share their unchanged members.
     public static NetmapDelta between(NetmapWithDigest older, NetmapWithDigest newer) {
         Netmap from = older.netmap();
         Netmap to = newer.netmap();
@@ -73,6 +74,10 @@ public record NetmapDelta(
         List<NodeId> removed = new ArrayList<>();
         int index = 0;
         for (Member member : to.members()) {
+            if (index < from.members().size() && from.members().get(index) == member) {
+                index++;
+                continue;
+            }
             index = skipRemoved(from.members(), index, member.id(), removed);
             boolean exists = index < from.members().size()
                     && from.members().get(index).id().equals(member.id());

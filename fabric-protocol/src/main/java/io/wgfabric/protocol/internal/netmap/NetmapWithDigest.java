@@ -4,6 +4,7 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -19,6 +20,8 @@ import java.util.function.IntConsumer;
  * Immutable.
  */
 public final class NetmapWithDigest {
+    private static final int HASHES_PER_UPDATE = 64;
+
     private final Netmap netmap;
     /** The hash of each node in the netmap, in the netmap's order. */
     private final List<byte[]> hashes;
@@ -31,8 +34,17 @@ public final class NetmapWithDigest {
         this.headerHash = headerHash;
         this.hashes = hashes;
         MessageDigest sha = NetmapHashes.sha256();
-        sha.update(headerHash);
-        hashes.forEach(sha::update);
+        // One large update costs a native provider much less than many small ones.
+        ByteBuffer input = ByteBuffer.allocate(Math.min(hashes.size() + 1, HASHES_PER_UPDATE) * headerHash.length)
+                .put(headerHash);
+        for (byte[] hash : hashes) {
+            if (!input.hasRemaining()) {
+                sha.update(input.flip());
+                input.clear();
+            }
+            input.put(hash);
+        }
+        sha.update(input.flip());
         digest = Bytes.of(sha.digest());
     }
 
@@ -59,10 +71,15 @@ public final class NetmapWithDigest {
     }
 
     /** Computes the digest of a newer netmap. The hashes of unchanged node entries are reused. */
+    @SuppressWarnings("ReferenceEquality") // Netmaps share their unchanged members.
     public NetmapWithDigest next(Netmap newer) {
         List<byte[]> nextHashes = new ArrayList<>(newer.members().size());
         int index = 0;
         for (Member member : newer.members()) {
+            if (index < hashes.size() && netmap.members().get(index) == member) {
+                nextHashes.add(hashes.get(index++));
+                continue;
+            }
             while (index < hashes.size() && netmap.members().get(index).id().compareTo(member.id()) < 0) {
                 index++;
             }

@@ -6,8 +6,11 @@ import io.wgfabric.api.common.StateVersion;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.stream.Stream;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,20 +20,28 @@ import org.jspecify.annotations.Nullable;
  * <p>Each change is signed as a delta, and a new base is signed once the deltas outgrow the old one. Signing cost is
  * thus proportional to the change, and a new node downloads at most twice the netmap's size. Deltas older than the base
  * are retained for lagging nodes while all deltas together are no larger than the base.
+ *
+ * <p>A netmap for a single node keeps no base and few deltas, because there can be one for every node of the cluster.
  */
 public final class PublishedNetmap {
+    private static final int MAX_UNSHARED_DELTA_BYTES = 2 << 10;
+
+    /** The most catch-up deltas that are cached. Nodes that lag have mostly missed the same changes. */
+    private static final int MAX_CATCH_UP_DELTAS = 8;
 
     /**
      * A signed incremental netmap update, serialized for sending.
+     * @param baseDigest the digest of the netmap from which it was computed; null if that is unknown
      *
      * @param text the {@link SignedNetmapDelta#line}
      * @param line the text and a newline in UTF-8; must not be modified
      */
     @SuppressWarnings("ArrayRecordComponent")
-    public record PublishedDelta(NetmapDelta content, String text, byte[] line) {
-        static PublishedDelta of(NetmapDelta delta, NetmapSigner signer) {
+    public record PublishedDelta(
+            NetmapDelta content, @Nullable Bytes baseDigest, String text, byte[] line) {
+        static PublishedDelta of(NetmapDelta delta, @Nullable Bytes baseDigest, NetmapSigner signer) {
             String text = signer.sign(delta).line();
-            return new PublishedDelta(delta, text, (text + "\n").getBytes(StandardCharsets.UTF_8));
+            return new PublishedDelta(delta, baseDigest, text, (text + "\n").getBytes(StandardCharsets.UTF_8));
         }
 
         public Revision previous() {
@@ -44,18 +55,23 @@ public final class PublishedNetmap {
 
     private final NetmapWithDigest latest;
     private final NetmapSigner signer;
-    private final String base;
+
+    /** Null if the netmap is for a single node. */
+    private final @Nullable String base;
+
     private final Revision baseRevision;
     /** The recent incremental netmap updates, in order and without gaps. */
     private final List<PublishedDelta> deltas;
 
-    /** The last delta that {@link #deltaSince} has combined. Most nodes that lag have missed the same deltas. */
-    private volatile @Nullable PublishedDelta combined;
+    /** The deltas that were signed for lagging nodes, by the netmap that those nodes have. */
+    private final Map<Origin, PublishedDelta> catchUpDeltas = new ConcurrentHashMap<>();
+
+    private record Origin(Revision revision, @Nullable Bytes digest) {}
 
     private PublishedNetmap(
             NetmapWithDigest latest,
             NetmapSigner signer,
-            String base,
+            @Nullable String base,
             Revision baseRevision,
             List<PublishedDelta> deltas) {
         this.latest = latest;
@@ -68,6 +84,11 @@ public final class PublishedNetmap {
     /** Signs a full netmap. Later incremental updates (deltas) build on it. */
     public static PublishedNetmap of(Netmap netmap, NetmapSigner signer) {
         return rebase(NetmapWithDigest.of(netmap), signer, List.of());
+    }
+
+    /** Like {@link #of}, for a netmap that only one node receives. */
+    public static PublishedNetmap unshared(Netmap netmap, NetmapSigner signer) {
+        return new PublishedNetmap(NetmapWithDigest.of(netmap), signer, null, netmap.revision(), List.of());
     }
 
     private static PublishedNetmap rebase(NetmapWithDigest latest, NetmapSigner signer, List<PublishedDelta> retained) {
@@ -92,12 +113,16 @@ public final class PublishedNetmap {
      */
     public PublishedNetmap next(Netmap netmap, NetmapSigner currentSigner) {
         if (currentSigner != signer || !netmap.trustFields().equals(netmap().trustFields())) {
-            return of(netmap, currentSigner);
+            return isShared() ? of(netmap, currentSigner) : unshared(netmap, currentSigner);
         }
         NetmapWithDigest next = latest.next(netmap);
         NetmapDelta delta = NetmapDelta.between(latest, next);
         List<PublishedDelta> appended = new ArrayList<>(deltas);
-        appended.add(PublishedDelta.of(delta, signer));
+        appended.add(PublishedDelta.of(delta, digest(), signer));
+        if (base == null) {
+            return new PublishedNetmap(
+                    next, signer, null, netmap.revision(), newestWithin(appended, MAX_UNSHARED_DELTA_BYTES));
+        }
         long bytesSinceBase = appended.stream()
                 .filter(entry -> baseRevision.isBefore(entry.revision()))
                 .mapToLong(entry -> entry.line().length)
@@ -110,6 +135,10 @@ public final class PublishedNetmap {
     /** Returns a copy that uses the latest netmap as the base for future deltas. The new base is signed in full. */
     public PublishedNetmap rebase() {
         return baseRevision.equals(netmap().revision()) ? this : rebase(latest, signer, deltas);
+    }
+
+    public boolean isShared() {
+        return base != null;
     }
 
     public Netmap netmap() {
@@ -128,10 +157,22 @@ public final class PublishedNetmap {
         return signer;
     }
 
-    /** Returns the signed base netmap and the list of deltas that follow it. Sent to nodes without a netmap. */
+    /**
+     * Returns the signed base netmap and the deltas that follow it, for a node without a netmap. Under a policy, a base
+     * that lists a former member is not reused, because that node may be hidden from the receiver.
+     */
     public SignedNetmap signed() {
-        Stream<PublishedDelta> sinceBase = deltas.stream().filter(delta -> baseRevision.isBefore(delta.revision()));
-        return new SignedNetmap(base, sinceBase.map(PublishedDelta::text).toList());
+        List<PublishedDelta> sinceBase = deltas.stream()
+                .filter(delta -> baseRevision.isBefore(delta.revision()))
+                .toList();
+        return base == null || sinceBase.stream().map(PublishedDelta::content).anyMatch(this::mayHideNodes)
+                ? SignedNetmap.of(signer.sign(netmap()))
+                : new SignedNetmap(
+                        base, sinceBase.stream().map(PublishedDelta::text).toList());
+    }
+
+    private boolean mayHideNodes(NetmapDelta delta) {
+        return netmap().rules() != null && !delta.removed().isEmpty();
     }
 
     /**
@@ -143,21 +184,66 @@ public final class PublishedNetmap {
         if (missed.size() < 2) {
             return missed.isEmpty() ? null : missed.get(0);
         }
-        PublishedDelta cached = combined;
-        if (cached == null || !cached.previous().equals(missed.get(0).previous())) {
-            cached = PublishedDelta.of(
-                    NetmapDelta.combine(
-                            missed.stream().map(PublishedDelta::content).toList()),
-                    signer);
-            combined = cached;
-        }
-        return cached;
+        return catchUp(new Origin(missed.get(0).previous(), null), () -> combine(missed));
     }
 
-    /** Returns the difference from an older netmap. Null if it is not older, or it has a different signer or epoch. */
+    /**
+     * Like {@link #deltaSince(StateVersion)}, but also recognizes the node's netmap by its digest. A netmap keeps its
+     * revision while it is unchanged, so after a restart this manager knows the same content under a later revision.
+     */
+    public @Nullable PublishedDelta deltaSince(StateVersion nodeVersion, @Nullable Bytes nodeDigest) {
+        PublishedDelta delta = deltaSince(nodeVersion);
+        Bytes oldestDigest = deltas.isEmpty() ? digest() : deltas.get(0).baseDigest();
+        if (delta != null
+                || !Objects.equals(oldestDigest, nodeDigest)
+                || nodeVersion.epoch() != netmap().epoch()
+                || !nodeVersion.isBefore(stateVersion())) {
+            return delta;
+        }
+        var unchanged = new NetmapDelta(
+                netmap().cluster(),
+                netmap().epoch(),
+                netmap().revision(),
+                nodeVersion.revision(),
+                digest(),
+                null,
+                null,
+                null);
+        return catchUp(
+                new Origin(nodeVersion.revision(), nodeDigest),
+                () -> deltas.isEmpty() ? unchanged : NetmapDelta.combine(List.of(unchanged, combine(deltas))));
+    }
+
+    /**
+     * Returns the delta from the netmap of another audience, which a node has left. Null if there is none, or if the node
+     * now sees fewer nodes. A full netmap then replaces the one on its disk.
+     */
+    public @Nullable PublishedDelta deltaFrom(PublishedNetmap other) {
+        NetmapDelta delta = changesSince(other);
+        return delta == null || mayHideNodes(delta)
+                ? null
+                : catchUp(new Origin(delta.previous(), other.digest()), () -> delta);
+    }
+
+    private static NetmapDelta combine(List<PublishedDelta> consecutive) {
+        return NetmapDelta.combine(
+                consecutive.stream().map(PublishedDelta::content).toList());
+    }
+
+    private PublishedDelta catchUp(Origin origin, Supplier<NetmapDelta> delta) {
+        if (!isShared()) {
+            return PublishedDelta.of(delta.get(), origin.digest(), signer);
+        }
+        if (catchUpDeltas.size() > MAX_CATCH_UP_DELTAS) {
+            catchUpDeltas.clear();
+        }
+        return catchUpDeltas.computeIfAbsent(origin, key -> PublishedDelta.of(delta.get(), key.digest(), signer));
+    }
+
+    /** Returns the difference from an older netmap. Null if it is not older, or has another signer or trust. */
     public @Nullable NetmapDelta changesSince(PublishedNetmap older) {
         boolean follows = older.signer == signer
-                && older.netmap().epoch() == netmap().epoch()
+                && older.netmap().trustFields().equals(netmap().trustFields())
                 && older.stateVersion().isBefore(stateVersion());
         return follows ? NetmapDelta.between(older.latest, latest) : null;
     }

@@ -10,6 +10,7 @@ import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Selects the subnet routes that the access policy lets a node use. A route is usable if a rule allows a connection, in
@@ -25,10 +26,7 @@ public final class SubnetRouteFilter {
 
     /** @param rules the rules of the access policy, with groups expanded */
     SubnetRouteFilter(List<AccessRule> rules, DnsSettings dns) {
-        dnsServers = dns.upstreams().stream()
-                .flatMap(upstream -> upstream.servers().stream())
-                .map(server -> server.address().toPrefix())
-                .toList();
+        dnsServers = upstreamServers(dns);
         this.rules = rules.stream()
                 .map(rule -> new ParsedRule(rule, ranges(rule.from()), ranges(rule.to())))
                 .filter(rule ->
@@ -37,12 +35,19 @@ public final class SubnetRouteFilter {
     }
 
     /**
-     * Returns the subnet routes of other nodes that a node cannot use. Empty without a policy, and for a spoke, whose
-     * netmap the managers have already filtered.
+     * Returns the subnet routes of other nodes that a node cannot use. Empty without a policy.
      */
     public static List<Prefix> unusableRoutes(Netmap netmap, Member self) {
         List<AccessRule> rules = netmap.rules();
         List<Prefix> routes = netmap.subnetsOfOthers(self);
+        if (netmap.spoke() != null) {
+            // The managers have already filtered the other routes.
+            return Stream.ofNullable(netmap.hiddenRoutes())
+                    .flatMap(List::stream)
+                    .filter(route ->
+                            upstreamServers(netmap.dnsOrDefault()).stream().noneMatch(route::contains))
+                    .toList();
+        }
         if (rules == null || routes.isEmpty()) {
             return List.of();
         }
@@ -83,12 +88,19 @@ public final class SubnetRouteFilter {
         return route -> route.length() == 0 || usable.stream().anyMatch(route::overlaps);
     }
 
+    static List<Prefix> upstreamServers(DnsSettings dns) {
+        return dns.upstreams().stream()
+                .flatMap(upstream -> upstream.servers().stream())
+                .map(server -> server.address().toPrefix())
+                .toList();
+    }
+
     private static boolean leadsToInternet(ParsedRule parsed) {
         return parsed.rule().to().contains(PolicySelector.INTERNET)
                 || parsed.destinations().stream().anyMatch(SubnetRouteFilter::hasPublicAddresses);
     }
 
-    private static boolean hasPublicAddresses(Prefix range) {
+    static boolean hasPublicAddresses(Prefix range) {
         return TrafficSourceOrDestination.NON_INTERNET_PREFIXES.stream().noneMatch(other -> other.contains(range));
     }
 

@@ -1,5 +1,6 @@
 package io.wgfabric.protocol.internal.node;
 
+import io.wgfabric.api.ApiProblemType;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
@@ -11,6 +12,7 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.protocol.internal.FeatureLevels;
+import io.wgfabric.protocol.internal.client.Backoff;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import io.wgfabric.protocol.internal.client.ProxySettings;
@@ -18,6 +20,7 @@ import io.wgfabric.protocol.internal.crypto.Certificates;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
 import io.wgfabric.protocol.internal.crypto.JoinToken;
 import io.wgfabric.protocol.internal.crypto.PinnedTrustManager;
+import io.wgfabric.protocol.internal.crypto.ProvisionalCertificate;
 import io.wgfabric.protocol.internal.crypto.TlsContexts;
 import io.wgfabric.protocol.internal.crypto.TrustBundle;
 import io.wgfabric.protocol.internal.netmap.NetmapVerifier;
@@ -98,11 +101,14 @@ public final class JoinClient {
 
     /** Joins a node that has no interface on the host, and fails if no manager is reachable. */
     public static JoinResponse join(LocalNodeStore store, JoinOptions options) throws IOException {
-        return join(store, options, null, null);
+        JoinResponse response = join(store, options, null, null);
+        store.takeJoinConnection().ifPresent(ControlPlaneClient::close);
+        return response;
     }
 
     /**
-     * Joins the cluster and stores the node's identity. Does not bring up the interface.
+     * Joins the cluster and stores the node's identity. Does not bring up the interface. The connection of a peer stays open
+     * for its agent; see {@link LocalNodeStore#takeJoinConnection}.
      *
      * @param host required if the options name an interface
      * @param onWait if not null, the join waits indefinitely for a manager, and periodically reports which ones it tries
@@ -204,8 +210,9 @@ public final class JoinClient {
         List<String> managers = Stream.concat(options.managers().stream(), token.managers().stream())
                 .distinct()
                 .toList();
-        ControlPlaneClient client = new ControlPlaneClient(TlsContexts.context(trust), proxies, managers, null);
         KeyPair tls = store.pendingTlsKeys();
+        var client = new ControlPlaneClient(
+                TlsContexts.context(ProvisionalCertificate.keyManager(tls), trust), proxies, managers, null);
         List<Address> addresses = UnderlayAddressFinder.discover(
                 options.advertise(),
                 client.nextHops(),
@@ -221,29 +228,38 @@ public final class JoinClient {
                 options.services(),
                 Certificates.createCsr(tls),
                 FeatureLevels.LATEST);
-        JoinResponse response;
-        try (client) {
-            response = sendWithRetry(client, join, onWait);
+        boolean keepOpen = false;
+        try {
+            JoinResponse response = sendWithRetry(client, join, onWait);
+            TrustBundle trustBundle = verifyResponse(store, token, trust, response, clock);
+            var identity = new IdentityStore.Identity(
+                    response.cluster(),
+                    response.node().id(),
+                    response.node().name(),
+                    options.role(),
+                    managers,
+                    options.interfaceName(),
+                    options.mainPort(),
+                    options.sparePort(),
+                    options.advertise());
+            store.completeJoin(
+                    identity, tls.getPrivate(), response.certificate(), trustBundle, response.signedNetmap());
+            keepOpen = options.role() == NodeRole.PEER;
+            return response;
+        } finally {
+            if (keepOpen) {
+                store.setJoinConnection(client);
+            } else {
+                client.close();
+            }
         }
-        TrustBundle trustBundle = verifyResponse(store, token, trust, response, clock);
-        var identity = new IdentityStore.Identity(
-                response.cluster(),
-                response.node().id(),
-                response.node().name(),
-                options.role(),
-                managers,
-                options.interfaceName(),
-                options.mainPort(),
-                options.sparePort(),
-                options.advertise());
-        store.completeJoin(identity, tls.getPrivate(), response.certificate(), trustBundle, response.signedNetmap());
-        return response;
     }
 
     /** Sends the join request. If {@code onWait} is set, retries transient failures with the same request ID. */
-    private static JoinResponse sendWithRetry(
+    public static JoinResponse sendWithRetry(
             ControlPlaneClient client, JoinRequest request, @Nullable Consumer<String> onWait) {
-        LogMessageThrottle backoff = null;
+        LogMessageThrottle messages = null;
+        Backoff backoff = new Backoff();
         while (true) {
             try {
                 String requestId = request.requestId().text();
@@ -252,13 +268,14 @@ public final class JoinClient {
                 if (onWait == null || !e.isTransient()) {
                     throw e;
                 }
-                if (backoff == null || backoff.isDue(System.nanoTime())) {
-                    String proxyError = e.isProxyFailure() ? " (" + e.getMessage() + ")" : "";
-                    onWait.accept("Waiting for a manager at " + String.join(", ", client.managers()) + proxyError
+                if (messages == null || messages.isDue(System.nanoTime())) {
+                    String cause =
+                            e.isProxyFailure() || e.is(ApiProblemType.OVERLOADED) ? " (" + e.getMessage() + ")" : "";
+                    onWait.accept("Waiting for a manager at " + String.join(", ", client.managers()) + cause
                             + "; if the managers have moved, rerun this command with --manager HOST");
                 }
-                backoff = backoff == null ? new LogMessageThrottle(System.nanoTime()) : backoff;
-                ControlPlaneClient.sleepBeforeRetry();
+                messages = messages == null ? new LogMessageThrottle(System.nanoTime()) : messages;
+                ControlPlaneClient.sleep(backoff.next(e));
             }
         }
     }

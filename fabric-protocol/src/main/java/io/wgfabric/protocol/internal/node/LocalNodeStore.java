@@ -4,6 +4,7 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
 import io.wgfabric.protocol.internal.crypto.TrustBundle;
@@ -19,8 +20,10 @@ import java.security.KeyPair;
 import java.security.PrivateKey;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +38,7 @@ public final class LocalNodeStore {
     private final IdentityStore identityStore;
     private final WireGuardKeyStore keyStore;
     private final NetmapCacheFile netmapFile;
+    private final AtomicReference<@Nullable ControlPlaneClient> joinConnection = new AtomicReference<>();
 
     public LocalNodeStore(Path directory) {
         this(new IdentityStore(directory));
@@ -182,6 +186,15 @@ public final class LocalNodeStore {
         }
         identityStore.saveIdentity(identity);
         directory.delete(NodeDataFileName.PENDING_JOIN);
+    }
+
+    void setJoinConnection(ControlPlaneClient client) {
+        joinConnection.set(client);
+    }
+
+    /** Returns the client through which the node has just joined, at most once. The caller must close it. */
+    public Optional<ControlPlaneClient> takeJoinConnection() {
+        return Optional.ofNullable(joinConnection.getAndSet(null));
     }
 
     public void erase() throws IOException {

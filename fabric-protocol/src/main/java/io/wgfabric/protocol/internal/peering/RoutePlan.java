@@ -96,9 +96,9 @@ public record RoutePlan(
                 .toList();
     }
 
-    /** Returns the subnet routes that this node reaches through its hub. They belong to other spokes. */
+    /** Returns the subnet routes of nodes that the netmap omits. Without a hub, WireGuard drops the packets to them. */
     private List<Prefix> routesViaHub() {
-        return netmap.routesViaHubs().stream()
+        return netmap.routesOfUnlistedNodes().stream()
                 .filter(route -> !self.subnetRoutes().contains(route) && !isExcluded(route))
                 .toList();
     }

@@ -12,8 +12,12 @@ import org.jspecify.annotations.Nullable;
  * @param monitoring what the node must monitor; null unless it takes part in failover
  * @param probed whether probes of the node's watch stream now show that it is alive, so that it may skip unchanged
  *     heartbeats
+ * @param clusterSize the number of nodes, by which agents pace their reports; a netmap may list only a few of them
  */
-public record HeartbeatResponse(@Nullable MonitoringAssignment monitoring, boolean probed) {
+public record HeartbeatResponse(
+        @Nullable MonitoringAssignment monitoring,
+        boolean probed,
+        @Nullable Integer clusterSize) {
     /**
      * A manager's instruction to a node to monitor routes for failover. The node then sends a heartbeat with a {@link
      * Heartbeat.ForwardingReport} at the shorter interval for failover.

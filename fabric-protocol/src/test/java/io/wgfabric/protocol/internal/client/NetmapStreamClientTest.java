@@ -2,7 +2,6 @@ package io.wgfabric.protocol.internal.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.codec.Json;
@@ -22,22 +21,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.node.ObjectNode;
 
 class NetmapStreamClientTest {
-    @Test
-    void backoffGrowsDuringQuarantineAndShrinksAfterRelease() {
-        Duration backoff = NetmapStreamClient.MIN_BACKOFF;
-        Duration elapsed = Duration.ZERO;
-        int attempts = 0;
-        while (elapsed.compareTo(Duration.ofHours(1)) < 0) {
-            backoff = NetmapStreamClient.nextBackoff(backoff, NetmapStreamClient.MAX_QUARANTINE_BACKOFF);
-            elapsed = elapsed.plus(backoff);
-            attempts++;
-        }
-        assertTrue(attempts < 130, "too many attempts in one hour: " + attempts);
-        assertEquals(NetmapStreamClient.MAX_QUARANTINE_BACKOFF, backoff);
-        assertEquals(
-                NetmapStreamClient.MAX_BACKOFF,
-                NetmapStreamClient.nextBackoff(backoff, NetmapStreamClient.MAX_BACKOFF));
-    }
 
     private static Duration readTimeoutAfter(String line) {
         return KeepaliveMode.ofLine(line).orElseThrow().readTimeout(Timing.DEFAULT);

@@ -79,7 +79,8 @@ class NewerNetmapTest {
         Netmap.Member self = open.members().get(1);
         ObjectNode json = json(
                 spoke
-                        ? open.with(open.revision(), open.members(), new Netmap.SpokeConfig(self.id(), List.of()))
+                        ? open.scopedTo(
+                                open.members(), new Netmap.SpokeConfig(self.id(), List.of()), null, null, List.of())
                         : open);
 
         Netmap supported =

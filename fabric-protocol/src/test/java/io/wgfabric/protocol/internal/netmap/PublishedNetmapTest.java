@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -117,5 +118,21 @@ class PublishedNetmapTest {
         assertEquals(Optional.empty(), published.digestAt(new Revision(5)));
         assertEquals(Optional.of(published.digest()), published.digestAt(new Revision(7)));
         assertEquals(Optional.of(published.digest()), published.digestAt(new Revision(9)));
+    }
+
+    @Test
+    void restartedManagerRecognizesANetmapByItsDigest() {
+        VerifiedNetmap stored = TestNetmaps.verifier()
+                .verify(PublishedNetmap.of(mesh(3, 10), SIGNER).signed(), 1);
+        PublishedNetmap restarted = PublishedNetmap.of(mesh(50, 10), SIGNER);
+
+        for (PublishedNetmap published : List.of(restarted, restarted.next(mesh(51, 11), SIGNER))) {
+            var delta = Objects.requireNonNull(published.deltaSince(stored.stateVersion(), stored.digest()));
+            assertEquals(
+                    published.netmap(),
+                    TestNetmaps.verifier().applyDelta(stored, delta.text(), 1).netmap());
+            assertNull(published.deltaSince(
+                    stored.stateVersion(), NetmapWithDigest.of(mesh(3, 9)).digest()));
+        }
     }
 }

@@ -22,6 +22,9 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.policy.AccessRule;
+import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.state.InternalCommand;
@@ -619,5 +622,27 @@ class NetmapStreamResourceTest {
                     return streamCount() == 0;
                 });
         assertNull(manager.context.fabric().haltCause());
+    }
+
+    @Test
+    void policyChangeIsADeltaUnlessItHidesNodes() throws Exception {
+        TestManager.JoinedNode peer = manager.join("watching");
+        NodeId other = manager.join("other").id();
+        try (NetmapStreamReader watch = new NetmapStreamReader(manager.clientFor(peer))) {
+            assertTrue(watch.nextNetmap().member(other).isPresent());
+
+            allowOnly("role:manager");
+            assertFalse(watch.nextNetmap().member(other).isPresent());
+            assertEquals(0, watch.deltas);
+
+            allowOnly("role:peer");
+            assertTrue(watch.nextNetmap().member(other).isPresent());
+            assertEquals(1, watch.deltas);
+        }
+    }
+
+    private void allowOnly(String destination) {
+        var rule = new AccessRule(List.of(PolicySelector.ANY), List.of(PolicySelector.parse(destination)), null);
+        manager.submit(new Command.SetPolicy(new AccessPolicy(null, List.of(rule), null)));
     }
 }

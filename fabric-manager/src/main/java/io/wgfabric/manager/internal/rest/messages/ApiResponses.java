@@ -143,10 +143,11 @@ public final class ApiResponses {
      * The progress of a change on its way to the nodes.
      *
      * @param revision the state revision that was checked
+     * @param clusterSize the number of all nodes; the more there are, the later they confirm a change
      * @param pendingCount the number of nodes whose agent is running, but has not confirmed that revision
      * @param pending the first 100 of those nodes
      */
-    public record RolloutResponse(Revision revision, int pendingCount, List<PendingNode> pending) {
+    public record RolloutResponse(Revision revision, int clusterSize, int pendingCount, List<PendingNode> pending) {
         public static final int MAX_NODES = 100;
     }
 

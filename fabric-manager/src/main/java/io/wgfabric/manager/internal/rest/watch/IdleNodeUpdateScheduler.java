@@ -7,8 +7,11 @@ import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.netmap.NetmapDelta;
 import io.wgfabric.protocol.internal.netmap.PublishedNetmap;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -66,7 +69,7 @@ public final class IdleNodeUpdateScheduler {
             return deliver(latest);
         }
         boolean hasJoin =
-                changed.stream().anyMatch(id -> previous.netmap().member(id).isEmpty());
+                latest.netmap().members().size() > previous.netmap().members().size();
         long delay = delay(latest.netmap()).toNanos();
         long since = hasJoin
                 ? Objects.requireNonNullElse(joinDeliveredAt, now - delay)
@@ -86,8 +89,10 @@ public final class IdleNodeUpdateScheduler {
             return Optional.empty();
         }
         Set<NodeId> changed = new HashSet<>();
+        List<Member> before = base.netmap().members();
         for (Member member : delta.changed()) {
-            if (!canWait(base.netmap().member(member.id()).orElse(null), member)) {
+            int index = Collections.binarySearch(before, member, Comparator.comparing(Member::id));
+            if (!canWait(index < 0 ? null : before.get(index), member)) {
                 return Optional.empty();
             }
             changed.add(member.id());

@@ -47,6 +47,10 @@ public final class NetmapStream {
     private @Nullable Long sendingSinceNanos;
 
     private volatile NetmapUpdate.WatchPosition position;
+
+    /** The update at that position; null while the node has a netmap that is unknown here. */
+    private volatile @Nullable NetmapUpdate received;
+
     private @Nullable ByteBuffer pendingLine;
 
     private @Nullable ByteBuffer current;
@@ -114,14 +118,10 @@ public final class NetmapStream {
     /** Sends the node the netmap changes that it has not received yet. */
     public void publish(NetmapUpdate update) {
         synchronized (this) {
-            NetmapUpdate previous = lastUpdate;
-            if (ended || finalLineQueued || update == previous) {
+            if (ended || finalLineQueued || update == lastUpdate) {
                 return;
             }
-            if (previous != null && !previous.hasSameReceiver(update)) {
-                // The node became a spoke or stopped being one. No delta converts between the two kinds of netmap.
-                position = new NetmapUpdate.WatchPosition(position.version(), null);
-            }
+
             lastUpdate = update;
             pendingSinceNanos = pendingSinceNanos == null ? (Long) System.nanoTime() : pendingSinceNanos;
             pendingUpdate = update;
@@ -256,16 +256,18 @@ public final class NetmapStream {
                 }
             }
             // Runs outside the lock because it may have to encode a full netmap.
-            NetmapUpdate.EncodedUpdate encoded = update.encodeAfter(position);
+            NetmapUpdate.EncodedUpdate encoded = update.encodeAfter(position, received);
             synchronized (this) {
                 if (ended) {
                     return null;
                 }
                 if (encoded == null && pendingUpdate == update) {
+                    received = update.position().version().equals(position.version()) ? update : received;
                     pendingUpdate = null;
                     pendingSinceNanos = null;
                 } else if (encoded != null && pendingUpdate != null) {
                     position = encoded.position();
+                    received = update;
                     sendingSinceNanos = pendingSinceNanos;
                     pendingSinceNanos = null;
                     current = ByteBuffer.wrap(encoded.bytes()).asReadOnlyBuffer();

@@ -1,17 +1,16 @@
 package io.wgfabric.manager.internal.rest.watch;
 
-import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.protocol.internal.codec.Json;
-import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.NetmapFactory.Audience;
 import io.wgfabric.protocol.internal.netmap.PublishedNetmap;
 import io.wgfabric.protocol.internal.netmap.SignedNetmap;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The latest netmap, serialized once so that the same bytes can be streamed to every node. Thread-safe. */
+/** The latest netmap of one audience, serialized once so that the same bytes can be streamed to each of its nodes. Thread-safe. */
 public final class NetmapUpdate {
     /**
      * The netmap version that a subscribed node already has.
@@ -19,10 +18,13 @@ public final class NetmapUpdate {
      * @param version the latest state version ever sent to the node
      * @param signer the thumbprint of the key that signed the netmap of that version, or null if the node needs a full
      *     netmap
+     * @param digest the digest of that netmap, or null if it is unknown
      */
     public record WatchPosition(
-            StateVersion version, @Nullable String signer) {
-        public static final WatchPosition NONE = new WatchPosition(StateVersion.NONE, null);
+            StateVersion version,
+            @Nullable String signer,
+            @Nullable Bytes digest) {
+        public static final WatchPosition NONE = new WatchPosition(StateVersion.NONE, null, null);
     }
 
     /**
@@ -34,10 +36,12 @@ public final class NetmapUpdate {
     /** A stream message that contains a full netmap and the deltas that follow it. */
     private record FullNetmapMessage(String netmap, List<String> deltas) {}
 
+    private final Audience audience;
     private final PublishedNetmap published;
     private volatile @Nullable EncodedUpdate full;
 
-    public NetmapUpdate(PublishedNetmap published) {
+    public NetmapUpdate(Audience audience, PublishedNetmap published) {
+        this.audience = audience;
         this.published = published;
     }
 
@@ -45,30 +49,38 @@ public final class NetmapUpdate {
         return published;
     }
 
-    /** Returns whether two updates have the same recipients. An update is either for all nodes or for one spoke. */
-    boolean hasSameReceiver(NetmapUpdate other) {
-        return Objects.equals(receiver(), other.receiver());
+    /** Returns the position of a node that has received this update. */
+    WatchPosition position() {
+        return new WatchPosition(published.stateVersion(), published.signer().id(), published.digest());
     }
 
-    private @Nullable NodeId receiver() {
-        Netmap.SpokeConfig spoke = published.netmap().spoke();
-        return spoke == null ? null : spoke.receiver();
+    public Audience audience() {
+        return audience;
     }
 
     /**
      * Encodes the netmap update that a node needs. This is a delta if the missed changes are available, and otherwise the
      * full netmap. Returns null if the node is up to date or ahead of this manager.
+     *
+     * @param received the last update that the node is known to have; null if there is none
      */
-    @Nullable EncodedUpdate encodeAfter(WatchPosition position) {
+    @Nullable EncodedUpdate encodeAfter(WatchPosition position, @Nullable NetmapUpdate received) {
         StateVersion latest = published.stateVersion();
         boolean sameSigner = published.signer().id().equals(position.signer());
         if (latest.isBefore(position.version()) || (sameSigner && latest.equals(position.version()))) {
             return null;
         }
-        PublishedNetmap.PublishedDelta missed = sameSigner ? published.deltaSince(position.version()) : null;
-        return missed == null
-                ? encodeFull()
-                : new EncodedUpdate(missed.line(), new WatchPosition(latest, position.signer()));
+        if (!sameSigner) {
+            return encodeFull();
+        }
+        PublishedNetmap.PublishedDelta missed = received == null || received.audience.equals(audience)
+                ? published.deltaSince(position.version(), position.digest())
+                : published.deltaFrom(received.published);
+        if (missed == null && received != null && !published.isShared()) {
+            // Such a netmap retains only a few small deltas.
+            missed = published.deltaFrom(received.published);
+        }
+        return missed == null ? encodeFull() : new EncodedUpdate(missed.line(), position());
     }
 
     private EncodedUpdate encodeFull() {
@@ -80,10 +92,9 @@ public final class NetmapUpdate {
                     SignedNetmap signed = published.signed();
                     String json =
                             Json.mapper().writeValueAsString(new FullNetmapMessage(signed.base(), signed.deltas()));
-                    WatchPosition position = new WatchPosition(
-                            published.stateVersion(), published.signer().id());
-                    line = new EncodedUpdate((json + "\n").getBytes(StandardCharsets.UTF_8), position);
-                    full = line;
+
+                    line = new EncodedUpdate((json + "\n").getBytes(StandardCharsets.UTF_8), position());
+                    full = published.isShared() ? line : null;
                 }
             }
         }

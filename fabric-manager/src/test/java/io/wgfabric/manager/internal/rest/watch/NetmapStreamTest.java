@@ -17,6 +17,7 @@ import io.wgfabric.protocol.internal.client.NetmapStreamClient;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
 import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.NetmapFactory.Audience;
 import io.wgfabric.protocol.internal.netmap.NetmapSigner;
 import io.wgfabric.protocol.internal.netmap.PublishedNetmap;
 import io.wgfabric.protocol.internal.wire.KeepaliveMode;
@@ -63,7 +64,7 @@ class NetmapStreamTest {
     }
 
     private static NetmapUpdate.WatchPosition position(long revision) {
-        return new NetmapUpdate.WatchPosition(new StateVersion(1, new Revision(revision)), SIGNER.id());
+        return new NetmapUpdate.WatchPosition(new StateVersion(1, new Revision(revision)), SIGNER.id(), null);
     }
 
     /** Returns a stream whose client has read the first line. */
@@ -133,10 +134,10 @@ class NetmapStreamTest {
     void slowClientReceivesMissedUpdates() {
         List<PublishedNetmap> history = history(3);
         NetmapStream stream = newStream(position(1));
-        stream.publish(new NetmapUpdate(history.get(1)));
+        stream.publish(new NetmapUpdate(Audience.ALL, history.get(1)));
         assertEquals(1, writes.size());
-        stream.publish(new NetmapUpdate(history.get(2)));
-        stream.publish(new NetmapUpdate(history.get(3)));
+        stream.publish(new NetmapUpdate(Audience.ALL, history.get(2)));
+        stream.publish(new NetmapUpdate(Audience.ALL, history.get(3)));
         assertEquals(1, writes.size(), "only one write may be in progress");
 
         drain();
@@ -151,9 +152,9 @@ class NetmapStreamTest {
     void clientFarBehindReceivesOneFullNetmap() {
         List<PublishedNetmap> history = history(60);
         NetmapStream stream = newStream(position(1));
-        stream.publish(new NetmapUpdate(history.get(1)));
+        stream.publish(new NetmapUpdate(Audience.ALL, history.get(1)));
         for (PublishedNetmap published : history.subList(2, history.size())) {
-            stream.publish(new NetmapUpdate(published));
+            stream.publish(new NetmapUpdate(Audience.ALL, published));
         }
 
         drain();
@@ -167,11 +168,11 @@ class NetmapStreamTest {
     void upToDateClientReceivesNothing() {
         PublishedNetmap published = history(1).get(1);
         NetmapStream stream = newStream(position(2));
-        stream.publish(new NetmapUpdate(published));
+        stream.publish(new NetmapUpdate(Audience.ALL, published));
         drain();
         assertEquals(List.of(), received);
         NetmapStream ahead = newStream(position(7));
-        ahead.publish(new NetmapUpdate(published));
+        ahead.publish(new NetmapUpdate(Audience.ALL, published));
         drain();
         assertEquals(List.of(), received);
     }
@@ -179,19 +180,19 @@ class NetmapStreamTest {
     @Test
     void missedDeltasAreCombinedAndShared() {
         List<PublishedNetmap> history = history(3);
-        NetmapUpdate latest = new NetmapUpdate(history.get(3));
-        NetmapUpdate.EncodedUpdate missed = latest.encodeAfter(position(2));
+        NetmapUpdate latest = new NetmapUpdate(Audience.ALL, history.get(3));
+        NetmapUpdate.EncodedUpdate missed = latest.encodeAfter(position(2), null);
 
-        assertSame(bytes(missed), bytes(latest.encodeAfter(position(2))));
+        assertSame(bytes(missed), bytes(latest.encodeAfter(position(2), null)));
         assertEquals(
                 1, new String(bytes(missed), StandardCharsets.UTF_8).lines().count());
-        assertEquals(position(4), Objects.requireNonNull(missed).position());
+        assertEquals(latest.position(), Objects.requireNonNull(missed).position());
     }
 
     @Test
     void timingIsSentOnceAndPrecedesPendingUpdate() {
         NetmapStream stream = unstartedStream(position(1));
-        stream.publish(new NetmapUpdate(history(1).get(1)));
+        stream.publish(new NetmapUpdate(Audience.ALL, history(1).get(1)));
         stream.start();
         drain();
         stream.start();
@@ -212,8 +213,8 @@ class NetmapStreamTest {
     @Test
     void signerChangeSendsFullNetmap() {
         NetmapStream stream =
-                newStream(new NetmapUpdate.WatchPosition(new StateVersion(1, new Revision(1)), "another"));
-        stream.publish(new NetmapUpdate(history(1).get(1)));
+                newStream(new NetmapUpdate.WatchPosition(new StateVersion(1, new Revision(1)), "another", null));
+        stream.publish(new NetmapUpdate(Audience.ALL, history(1).get(1)));
         drain();
         assertTrue(received.get(0).startsWith("{\"netmap\""));
     }
@@ -222,10 +223,10 @@ class NetmapStreamTest {
     void removedNodeDoesNotReceiveUnsentUpdates() {
         List<PublishedNetmap> history = history(2);
         NetmapStream stream = newStream(position(1));
-        stream.publish(new NetmapUpdate(history.get(1)));
-        stream.publish(new NetmapUpdate(history.get(2)));
+        stream.publish(new NetmapUpdate(Audience.ALL, history.get(1)));
+        stream.publish(new NetmapUpdate(Audience.ALL, history.get(2)));
         stream.finish("{\"excluded\":\"removed\"}\n".getBytes(StandardCharsets.UTF_8));
-        stream.publish(new NetmapUpdate(history.get(2)));
+        stream.publish(new NetmapUpdate(Audience.ALL, history.get(2)));
         drain();
         assertEquals(2, received.size());
         assertEquals("{\"excluded\":\"removed\"}", received.get(1));
@@ -267,7 +268,7 @@ class NetmapStreamTest {
         List<PublishedNetmap> history = history(1);
         NetmapStream stream = newStream(position(1));
         keepAlive(stream, 3);
-        stream.publish(new NetmapUpdate(history.get(1)));
+        stream.publish(new NetmapUpdate(Audience.ALL, history.get(1)));
         keepAlive(stream, 3);
         drain();
         assertEquals(2, received.size(), "no ping should be sent while an update is pending: " + received);
@@ -277,12 +278,12 @@ class NetmapStreamTest {
 
     @Test
     void encodedUpdatesAreSharedAcrossStreams() {
-        NetmapUpdate update = new NetmapUpdate(history(1).get(1));
-        NetmapUpdate.EncodedUpdate first = update.encodeAfter(position(1));
-        NetmapUpdate.EncodedUpdate second = update.encodeAfter(position(1));
-        NetmapUpdate.EncodedUpdate full = update.encodeAfter(NetmapUpdate.WatchPosition.NONE);
+        NetmapUpdate update = new NetmapUpdate(Audience.ALL, history(1).get(1));
+        NetmapUpdate.EncodedUpdate first = update.encodeAfter(position(1), null);
+        NetmapUpdate.EncodedUpdate second = update.encodeAfter(position(1), null);
+        NetmapUpdate.EncodedUpdate full = update.encodeAfter(NetmapUpdate.WatchPosition.NONE, null);
         assertSame(bytes(first), bytes(second));
-        assertSame(bytes(full), bytes(update.encodeAfter(NetmapUpdate.WatchPosition.NONE)));
+        assertSame(bytes(full), bytes(update.encodeAfter(NetmapUpdate.WatchPosition.NONE, null)));
     }
 
     private static byte[] bytes(NetmapUpdate.@Nullable EncodedUpdate line) {

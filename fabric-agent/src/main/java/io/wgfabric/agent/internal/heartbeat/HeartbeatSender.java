@@ -1,0 +1,64 @@
+package io.wgfabric.agent.internal.heartbeat;
+
+import io.wgfabric.protocol.internal.Timing;
+import io.wgfabric.protocol.internal.client.ControlPlaneClient;
+import io.wgfabric.protocol.internal.client.ControlPlaneException;
+import io.wgfabric.protocol.internal.wire.Heartbeat;
+import io.wgfabric.protocol.internal.wire.HeartbeatResponse;
+import java.time.Duration;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Delivers heartbeats to the manager of the watch stream, and copies of some to a second manager. Not thread-safe. */
+public final class HeartbeatSender {
+    private static final String PATH = "/v1/heartbeat";
+
+    /** The number of heartbeats before another manager is chosen to receive the copies (30 minutes). */
+    private static final int SECONDARY_ROTATION_PERIOD = 360;
+
+    private final ControlPlaneClient client;
+    private final IdleHeartbeatSuppressor suppressor;
+    private boolean hasFailed;
+
+    public HeartbeatSender(ControlPlaneClient client, IdleHeartbeatSuppressor suppressor) {
+        this.client = client;
+        this.suppressor = suppressor;
+    }
+
+    /** Returns whether a new watch stream needs a heartbeat at once, because its manager may lack a recent one. */
+    public boolean isDueOnNewStream() {
+        return hasFailed || suppressor.isIdle();
+    }
+
+    /**
+     * Sends a heartbeat, and lets the suppressor skip further ones if the manager allows it.
+     *
+     * @param stream the number of the open watch stream, or 0 if there is none
+     * @param idleStatus the fields whose changes must be reported; null if the node must not skip heartbeats
+     * @param quiet whether the node has no active tunnel
+     * @throws ControlPlaneException if no manager accepts the heartbeat
+     */
+    public HeartbeatResponse send(Heartbeat heartbeat, long stream, @Nullable Heartbeat idleStatus, boolean quiet) {
+        hasFailed = true;
+        ControlPlaneException outage = client.streamConnectFailure();
+        // A router that missed a few heartbeats would lose its routes, and there are few routers.
+        boolean canWait = heartbeat.forwarding() == null;
+        if (outage != null && canWait) {
+            throw outage;
+        }
+        Duration timeout = Timing.RESPONSE_TIMEOUT.plus(canWait ? Timing.slack(client.clusterSize()) : Duration.ZERO);
+        // Only the manager that serves the stream can let this node go idle.
+        ControlPlaneClient target = stream != 0 && idleStatus != null ? client.preferringStreamManager() : client;
+        if (suppressor.tryCopy()) {
+            client.sendToSecondary(suppressor.count() / SECONDARY_ROTATION_PERIOD, PATH, heartbeat, timeout);
+        }
+        suppressor.recordSent();
+        HeartbeatResponse response = target.call("POST", PATH, heartbeat, HeartbeatResponse.class, timeout);
+        hasFailed = false;
+        client.setClusterSize(Objects.requireNonNullElse(response.clusterSize(), 0));
+        if (response.probed() && idleStatus != null) {
+            suppressor.enterIdle(stream, idleStatus, quiet);
+        }
+        return response;
+    }
+}

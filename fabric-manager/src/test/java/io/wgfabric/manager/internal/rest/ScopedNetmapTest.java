@@ -1,0 +1,288 @@
+package io.wgfabric.manager.internal.rest;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.internal.net.TunnelStatus;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.net.DnsRecord;
+import io.wgfabric.api.net.DnsUpstream;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.net.PortRange;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.policy.AccessRule;
+import io.wgfabric.api.policy.PolicySelector;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.state.InternalCommand;
+import io.wgfabric.protocol.internal.codec.Json;
+import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.PublishedNetmap;
+import io.wgfabric.protocol.internal.netmap.SignedNetmap;
+import io.wgfabric.protocol.internal.peering.RoutePlan;
+import io.wgfabric.protocol.internal.wire.Heartbeat;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests that a node learns of exactly the nodes to which the access policy connects it. */
+class ScopedNetmapTest extends ManagerTestBase {
+    private static final int NODES = 12;
+    private static final List<String> TAGS = List.of("a", "b", "c", "d");
+
+    /** Node N routes the Nth of these. The policy can name a host in each, and its last one makes an exit node. */
+    private static final List<String> ROUTES = List.of("192.168.1.0/24", "192.168.2.0/24", "0.0.0.0/0");
+
+    private static final List<String> ROUTED_HOSTS = List.of("192.168.1.9", "192.168.2.9", "internet");
+
+    @ParameterizedTest(name = "seed {0}")
+    @ValueSource(longs = {1, 2, 3})
+    void netmapsAgreeWithExplainUnderRandomChanges(long seed) {
+        Random random = new Random(seed);
+        for (int i = 0; i < NODES; i++) {
+            manager.addPeer(NodeId.of(i));
+            manager.submit(new Command.ApproveNode(NodeId.of(i)));
+        }
+        for (int i = 0; i < ROUTES.size(); i++) {
+            List<Prefix> routes = List.of(Prefix.parse(ROUTES.get(i)));
+            manager.submit(new InternalCommand.AdvertiseRoutes(NodeId.of(i), routes));
+            manager.submit(new Command.ApproveRoutes(NodeId.of(i), routes));
+        }
+        for (int step = 0; step < 80; step++) {
+            manager.submit(step % 4 == 0 ? randomPolicy(random) : randomTags(random));
+            var explainer = new ConnectionExplainer(manager.view(), manager.context.presence());
+            // Skipping nodes leaves cached netmaps of different ages.
+            random.ints(NODES / 2, 0, NODES).forEach(node -> checkNetmap(explainer, node));
+        }
+    }
+
+    private void checkNetmap(ConnectionExplainer explainer, int node) {
+        Netmap netmap = netmapOf(NodeId.of(node)).netmap();
+        Netmap complete = Netmap.of(manager.view()).orElseThrow();
+        Set<NodeId> expected = new TreeSet<>(Set.of(manager.context.self(), NodeId.of(node)));
+        IntStream.range(0, NODES)
+                .filter(other -> reaches(explainer, node, other) || reaches(explainer, other, node))
+                .forEach(other -> expected.add(NodeId.of(other)));
+        String context = "node " + node + " under " + complete.rules();
+
+        assertEquals(
+                complete.filterMembers(member -> expected.contains(member.id())).members(), netmap.members(), context);
+        String json = Json.mapper().writeValueAsString(netmap);
+        complete.members()
+                .forEach(member -> assertEquals(
+                        expected.contains(member.id()),
+                        json.contains(member.name().text()),
+                        context));
+        // The complete policy also gives an exit node rules for private ranges, to which it never forwards.
+        if (node != ROUTES.size() - 1) {
+            Netmap.Member self = netmap.member(NodeId.of(node)).orElseThrow();
+            assertEquals(complete.filterRulesFor(self), netmap.filterRulesFor(self), context);
+        }
+    }
+
+    private static boolean reaches(ConnectionExplainer explainer, int from, int to) {
+        return partiesOf(from)
+                .anyMatch(source -> partiesOf(to)
+                        .anyMatch(target -> explainer
+                                        .explain(source, target, PortRange.parse("tcp/80"))
+                                        .rule()
+                                != null));
+    }
+
+    private static Stream<String> partiesOf(int node) {
+        return Stream.concat(
+                Stream.of(NodeId.of(node).text()),
+                ROUTED_HOSTS.stream().skip(node).limit(1));
+    }
+
+    private static Command randomTags(Random random) {
+        return new Command.TagNode(
+                NodeId.of(random.nextInt(NODES)),
+                TAGS.stream().filter(tag -> random.nextInt(3) == 0).collect(Collectors.toCollection(TreeSet::new)));
+    }
+
+    private Command randomPolicy(Random random) {
+        List<AccessRule> rules = Stream.generate(
+                        () -> new AccessRule(randomSelectors(random, 2), randomSelectors(random, 3), null))
+                .limit(1 + random.nextInt(4))
+                .toList();
+        return new Command.SetPolicy(new AccessPolicy(null, rules, null));
+    }
+
+    private List<PolicySelector> randomSelectors(Random random, int routedHosts) {
+        return random.ints(1 + random.nextInt(2), 0, NODES)
+                .mapToObj(node -> manager.view().node(NodeId.of(node)).orElseThrow())
+                .map(node -> switch (random.nextInt(12)) {
+                    case 0 -> random.nextBoolean() ? "*" : "role:peer";
+                    case 1, 2 -> "node:" + node.name();
+                    case 3 -> node.addresses().get(0).toString();
+                    case 4, 5, 6 -> ROUTED_HOSTS.get(random.nextInt(routedHosts));
+                    default -> "tag:" + TAGS.get(random.nextInt(TAGS.size()));
+                })
+                .map(PolicySelector::parse)
+                .toList();
+    }
+
+    @Test
+    void changeIsSignedOnlyForTheAudiencesThatSeeIt() {
+        setPolicy("tag:a", "tag:a", "tag:b", "tag:b");
+        for (int i = 0; i < NODES; i++) {
+            manager.addPeer(NodeId.of(i));
+            tag(NodeId.of(i), TAGS.get(i % 2));
+        }
+        PublishedNetmap unaffected = netmapOf(NodeId.of(1));
+        assertSame(netmapOf(NodeId.of(0)), netmapOf(NodeId.of(2)));
+
+        manager.submit(new Command.RenameNode(NodeId.of(0), new NodeName("renamed")));
+
+        assertEquals(
+                "renamed",
+                netmapOf(NodeId.of(2))
+                        .netmap()
+                        .member(NodeId.of(0))
+                        .orElseThrow()
+                        .name()
+                        .text());
+        assertSame(netmapOf(NodeId.of(0)), netmapOf(NodeId.of(2)));
+        assertSame(unaffected, netmapOf(NodeId.of(3)));
+    }
+
+    @Test
+    void guestLearnsNothingAboutAHiddenNode() throws Exception {
+        setPolicy("tag:guest", "tag:guest");
+        NodeId secret = manager.join("payroll").id();
+        manager.submit(new Command.ApproveNode(secret));
+        Node hidden = manager.view().node(secret).orElseThrow();
+        String address = hidden.addresses().get(0).toString();
+        // The shared netmap has listed the node before the guest joins.
+        tag(secret, "guest");
+        assertTrue(netmapOf(secret).isShared());
+        tag(secret, "server");
+        manager.submit(new Command.ChangeDns(
+                null,
+                List.of(
+                        new DnsRecord(new NodeName("alias"), "payroll"),
+                        new DnsRecord(new NodeName("direct"), address),
+                        new DnsRecord(new NodeName("service"), "0 0 443 payroll"),
+                        new DnsRecord(new NodeName("printer"), "192.168.1.9")),
+                List.of()));
+        var guest = manager.join(
+                "guest",
+                NodeRole.PEER,
+                manager.issueToken(CreateTokenRequest.builder().tags("guest").build())
+                        .text());
+        TestRestClient client = manager.clientFor(guest);
+        manager.context
+                .presence()
+                .recordHeartbeat(
+                        secret,
+                        Heartbeat.builder(1, Revision.ZERO, Revision.ZERO, "1", "test")
+                                .build());
+        client.send(
+                "POST",
+                "/v1/heartbeat",
+                Heartbeat.builder(1, Revision.ZERO, Revision.ZERO, "1", "test")
+                        .tunnels(List.of(TunnelStatus.unreachable(secret)))
+                        .build());
+
+        SignedNetmap stored = Objects.requireNonNull(guest.joinResponse().signedNetmap());
+        StringBuilder seen = new StringBuilder(payload(stored.base())
+                + stored.deltas()
+                + payload(client.send("GET", "/v1/netmap").body()));
+        for (String path :
+                List.of("status", "nodes", "dns", "policy", "callers/" + address, "nodes/" + guest.id() + "/tunnels")) {
+            seen.append(client.send("GET", "/v1/" + path).body());
+        }
+
+        assertTrue(seen.indexOf("printer") >= 0, seen::toString);
+        for (Object detail :
+                List.of(secret, hidden.name(), address, hidden.keys().main())) {
+            assertEquals(-1, seen.indexOf(detail.toString()), () -> detail + " in " + seen);
+        }
+    }
+
+    private static String payload(String jws) {
+        return new String(Base64.getUrlDecoder().decode(jws.split("\\.", -1)[1]), StandardCharsets.UTF_8);
+    }
+
+    private PublishedNetmap netmapOf(NodeId node) {
+        return manager.context
+                .netmaps()
+                .at(manager.view(), node, StateVersion.NONE)
+                .orElseThrow();
+    }
+
+    private void tag(NodeId node, String tag) {
+        manager.submit(new Command.TagNode(node, new TreeSet<>(Set.of(tag))));
+    }
+
+    /** Sets one rule for each pair of a source and a destination. */
+    private void setPolicy(String... selectors) {
+        List<AccessRule> rules = IntStream.range(0, selectors.length / 2)
+                .mapToObj(i -> new AccessRule(
+                        List.of(PolicySelector.parse(selectors[2 * i])),
+                        List.of(PolicySelector.parse(selectors[2 * i + 1])),
+                        null))
+                .toList();
+        manager.submit(new Command.SetPolicy(new AccessPolicy(null, rules, null)));
+    }
+
+    @Test
+    void nodeThatEntersAnUnchangedAudienceGetsALaterRevision() {
+        NodeId staying = NodeId.of(0);
+        NodeId moving = NodeId.of(1);
+        for (NodeId node : List.of(staying, moving)) {
+            manager.addPeer(node);
+            tag(node, "a");
+        }
+        String address =
+                manager.view().node(moving).orElseThrow().addresses().get(0).toString();
+        setPolicy("tag:a", "tag:a", "role:manager", address);
+        StateVersion before = netmapOf(moving).stateVersion();
+        assertEquals(before, netmapOf(staying).stateVersion());
+
+        setPolicy("tag:a", "tag:a");
+
+        assertTrue(before.isBefore(netmapOf(moving).stateVersion()));
+    }
+
+    @Test
+    void routeToAnUpstreamDnsServerDoesNotRevealItsRouter() {
+        NodeId router = NodeId.of(0);
+        NodeId guest = NodeId.of(1);
+        List.of(router, guest).forEach(manager::addPeer);
+        setPolicy("tag:a", "tag:a");
+        manager.submit(new Command.SetDnsUpstream(
+                new DnsUpstream("corp.example", List.of(Endpoint.parse("192.168.1.53:53")))));
+        assertNull(netmapOf(guest).netmap().hiddenRoutes());
+
+        List<Prefix> routes = ROUTES.stream().map(Prefix::parse).toList();
+        manager.submit(new InternalCommand.AdvertiseRoutes(router, routes));
+        manager.submit(new Command.ApproveRoutes(router, routes));
+
+        Netmap netmap = netmapOf(guest).netmap();
+        assertEquals(Optional.empty(), netmap.member(router));
+        assertEquals(
+                List.of(netmap.pools().get(0), routes.get(0)),
+                new RoutePlan(netmap, netmap.member(guest).orElseThrow(), null, List.of(), null).routedPrefixes());
+    }
+}

@@ -1,0 +1,323 @@
+package io.wgfabric.protocol.internal.netmap;
+
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.DnsSettings;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.DnsRecord;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.GatewaySettings;
+import io.wgfabric.api.policy.AccessRule;
+import io.wgfabric.api.policy.PolicySelector;
+import io.wgfabric.protocol.internal.access.PacketFilterCompiler;
+import io.wgfabric.protocol.internal.access.TrafficSourceOrDestination;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import io.wgfabric.protocol.internal.netmap.NodeVisibility.Scope;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Builds netmaps from the cluster state. A netmap lists the nodes that its {@link Audience} may see, with the rules and
+ * DNS records that concern them. When the state advances, the factory keeps the entries of unchanged nodes, and records
+ * which netmaps the change can have affected. Not thread-safe.
+ */
+public final class NetmapFactory {
+
+    /**
+     * The nodes that get the same netmap.
+     *
+     * @param receiver the only such node if the nodes of the scope are hidden from each other, and otherwise null
+     */
+    public record Audience(Scope scope, @Nullable NodeId receiver) {
+        /** The nodes that get the complete netmap. */
+        public static final Audience ALL = new Audience(Scope.ALL, null);
+    }
+
+    /** An active node, and the versions at which this factory first saw this state of it, and saw it in this audience. */
+    private record NodeEntry(
+            Node node, Member member, Audience audience, StateVersion since, StateVersion audienceSince) {
+        Scope scope() {
+            return audience.scope();
+        }
+    }
+
+    /**
+     * What the nodes of one scope know of the others.
+     *
+     * @param routesViaHubs the subnets of the spokes to which the policy connects them
+     * @param filters null unless they are spokes under a policy
+     */
+    private record Peers(
+            List<Member> members,
+            List<Prefix> routesViaHubs,
+            @Nullable PacketFilterCompiler filters) {}
+
+    private final Map<NodeId, NodeEntry> entriesById = new HashMap<>();
+
+    /** Sorted by node ID. */
+    private final List<NodeEntry> entries = new ArrayList<>();
+
+    /** The last version that changed anything that the nodes of a scope know of the others. */
+    private final Map<Scope, StateVersion> changedAt = new HashMap<>();
+
+    private final Map<Scope, Peers> peersByScope = new HashMap<>();
+    private FabricStateView view;
+    private NodeVisibility visibility;
+    private Netmap header;
+    private Set<String> policyTags;
+
+    /** Creates a factory for the state of a bootstrapped cluster. */
+    public NetmapFactory(FabricStateView view) {
+        this.view = view;
+        visibility = NodeVisibility.of(view, null);
+        header = Netmap.of(view.cluster().orElseThrow(), view, List.of());
+        policyTags = Netmap.policyTags(view.cluster().orElseThrow());
+        recordChanges(updateEntries(/* replaceAll= */ true));
+    }
+
+    /** Moves on to a later state. */
+    public void advance(FabricStateView later) {
+        Netmap previous = header;
+        Cluster cluster = later.cluster().orElseThrow();
+
+        view = later;
+        visibility = NodeVisibility.of(view, visibility);
+        header = Netmap.of(cluster, view, List.of());
+        boolean hasNewSettings = !header.contentEquals(previous);
+        if (hasNewSettings) {
+            policyTags = Netmap.policyTags(cluster);
+            changedAt.clear();
+            peersByScope.clear();
+        }
+        recordChanges(updateEntries(hasNewSettings));
+    }
+
+    /** Returns the old and the new entries of the nodes that have changed. */
+    @SuppressWarnings("ReferenceEquality") // States share their unchanged nodes.
+    private List<NodeEntry> updateEntries(boolean replaceAll) {
+        List<NodeEntry> changed = new ArrayList<>();
+        int index = 0;
+        for (Node node : view.nodes()) {
+            if (!replaceAll && index < entries.size() && entries.get(index).node() == node) {
+                index++;
+            } else if (node.isActive()) {
+                while (index < entries.size() && entries.get(index).node().id().compareTo(node.id()) < 0) {
+                    changed.add(removeEntry(index));
+                }
+                NodeEntry old = entriesById.get(node.id());
+                if (old == null) {
+                    entries.add(index, newEntry(node, null));
+                    changed.add(entries.get(index));
+                } else if (replaceAll || old.node() != node) {
+                    entries.set(index, newEntry(node, old));
+                    Collections.addAll(changed, old, entries.get(index));
+                }
+                entriesById.put(node.id(), entries.get(index++));
+            }
+        }
+        while (index < entries.size()) {
+            changed.add(removeEntry(index));
+        }
+        return changed;
+    }
+
+    private NodeEntry removeEntry(int index) {
+        entriesById.remove(entries.get(index).node().id());
+        return entries.remove(index);
+    }
+
+    private NodeEntry newEntry(Node node, @Nullable NodeEntry old) {
+        Scope scope = visibility.scopeOf(node);
+        var audience = new Audience(scope, scope.sees(scope) ? null : node.id());
+        StateVersion version = stateVersion();
+        Member member = Member.of(node, policyTags);
+        // Cached netmaps keep the old instance, so an equal one would double their memory.
+        return new NodeEntry(
+                node,
+                old != null && old.member().equals(member) ? old.member() : member,
+                audience,
+                version,
+                old != null && old.audience().equals(audience) ? old.audienceSince() : version);
+    }
+
+    private void recordChanges(List<NodeEntry> changed) {
+        if (changed.isEmpty()) {
+            return;
+        }
+        // The routes of a router can concern even the nodes from which it is hidden.
+        boolean hasRouter = changed.stream().anyMatch(entry -> entry.node().isRouter());
+        Scope sources = hasRouter
+                ? Scope.ALL
+                : Scope.union(changed.stream().map(NodeEntry::scope).toList());
+        boolean affectsSpokes = hasRouter
+                || header.rules() != null
+                || changed.stream().anyMatch(entry -> !entry.scope().isSpoke());
+        StateVersion version = stateVersion();
+        Predicate<Scope> isAffected = scope -> scope.isConnectedTo(sources) && (affectsSpokes || !scope.isSpoke());
+        peersByScope.keySet().removeIf(isAffected);
+        changedAt.replaceAll((scope, old) -> isAffected.test(scope) ? version : old);
+        changed.forEach(entry -> changedAt.putIfAbsent(entry.scope(), version));
+        if (changedAt.size() > 2 * entries.size()) {
+            changedAt.keySet().retainAll(entries.stream().map(NodeEntry::scope).collect(Collectors.toSet()));
+            peersByScope.keySet().retainAll(changedAt.keySet());
+        }
+    }
+
+    public StateVersion stateVersion() {
+        return header.stateVersion();
+    }
+
+    /** Returns the audience to which a node belongs. Empty unless the node is active. */
+    public Optional<Audience> audienceOf(NodeId node) {
+        return find(node).map(NodeEntry::audience);
+    }
+
+    /** Returns the version at which an active node entered its audience. Its netmap must not be older. */
+    public StateVersion audienceSince(NodeId node) {
+        return find(node).orElseThrow().audienceSince();
+    }
+
+    public Set<Audience> audiences() {
+        return entries.stream().map(NodeEntry::audience).collect(Collectors.toSet());
+    }
+
+    private Optional<NodeEntry> find(NodeId node) {
+        return Optional.ofNullable(entriesById.get(node));
+    }
+
+    /** Returns false if the netmap of an audience is known to be the same as at an earlier version of this factory. */
+    public boolean mayHaveChanged(Audience audience, StateVersion since) {
+        return since.isBefore(changedAt.getOrDefault(audience.scope(), stateVersion()))
+                || (audience.receiver() != null
+                        && since.isBefore(
+                                find(audience.receiver()).orElseThrow().since()));
+    }
+
+    /** Builds the netmap of {@link Audience#ALL}, or of an audience of the current state. */
+    public Netmap netmap(Audience audience) {
+        Scope scope = audience.scope();
+        Peers peers = peersByScope.computeIfAbsent(scope, this::findPeers);
+        List<AccessRule> rules = rulesOf(scope);
+        if (audience.receiver() == null) {
+            return header.scopedTo(peers.members(), null, rules, dnsOf(audience), hiddenRoutes(audience));
+        }
+        Member self = find(audience.receiver()).orElseThrow().member();
+        List<Member> members = new ArrayList<>(peers.members());
+        Netmap.SpokeConfig spoke = null;
+        if (scope.isSpoke()) {
+            Predicate<Prefix> usable = rules == null
+                    ? route -> true
+                    : new SubnetRouteFilter(rules, header.dnsOrDefault()).usableBy(List.of(self));
+            members.replaceAll(member -> member.filterRoutes(usable));
+            PacketFilterCompiler filters = peers.filters();
+            spoke = new Netmap.SpokeConfig(
+                    self.id(),
+                    peers.routesViaHubs().stream().filter(usable).toList(),
+                    filters == null ? null : filters.compile(self.flowEndpoint(), self.subnetRoutes()));
+        }
+        members.add(-Collections.binarySearch(members, self, Comparator.comparing(Member::id)) - 1, self);
+        return header.scopedTo(members, spoke, spoke == null ? rules : null, dnsOf(audience), hiddenRoutes(audience));
+    }
+
+    private @Nullable List<AccessRule> rulesOf(Scope scope) {
+        return scope.rules() == null ? header.rules() : scope.rules();
+    }
+
+    private Peers findPeers(Scope scope) {
+        if (scope.equals(Scope.ALL)) {
+            return new Peers(entries.stream().map(NodeEntry::member).toList(), List.of(), null);
+        }
+        List<Member> visible = new ArrayList<>();
+        List<Member> behindHubs = new ArrayList<>();
+        for (NodeEntry entry : entries) {
+            if (scope.isConnectedTo(entry.scope())) {
+                (scope.sees(entry.scope()) ? visible : behindHubs).add(entry.member());
+            }
+        }
+        // An exit node needs a direct tunnel, so default routes are omitted.
+        List<Prefix> routes = behindHubs.stream()
+                .flatMap(member -> member.subnetRoutes().stream())
+                .filter(route -> route.length() > 0)
+                .sorted()
+                .toList();
+        List<AccessRule> rules = rulesOf(scope);
+        if (rules == null || !scope.isSpoke()) {
+            return new Peers(visible, routes, null);
+        }
+        List<TrafficSourceOrDestination> connected = Stream.concat(visible.stream(), behindHubs.stream())
+                .map(Member::flowEndpoint)
+                .toList();
+        return new Peers(visible, routes, new PacketFilterCompiler(rules, connected, header.pools()));
+    }
+
+    /** See {@link Netmap#hiddenRoutes}. */
+    private List<Prefix> hiddenRoutes(Audience audience) {
+        List<AccessRule> rules = audience.scope().rules();
+        if (rules == null) {
+            return List.of();
+        }
+        boolean usesInternet = rules.stream().anyMatch(rule -> rule.to().contains(PolicySelector.INTERNET));
+        List<Prefix> dnsServers = SubnetRouteFilter.upstreamServers(header.dnsOrDefault());
+        return view.routers().stream()
+                .filter(router -> router.isActive() && !isKnown(Optional.of(router), audience))
+                .flatMap(router -> router.routing().activeRoutes().stream())
+                .filter(route -> route.length() > 0)
+                .filter(route -> dnsServers.stream().anyMatch(route::contains)
+                        || (usesInternet && SubnetRouteFilter.hasPublicAddresses(route)))
+                .sorted()
+                .toList();
+    }
+
+    /** Returns the DNS settings without the records that would reveal the name or address of a hidden node. */
+    private @Nullable DnsSettings dnsOf(Audience audience) {
+        DnsSettings dns = header.dns();
+        if (dns == null || audience.scope().rules() == null) {
+            return dns;
+        }
+        Set<String> addressNames = dns.records().stream()
+                .filter(record -> isKnown(record.address(), audience))
+                .map(record -> record.name().text())
+                .collect(Collectors.toSet());
+        List<DnsRecord> records = dns.records().stream()
+                .filter(record -> switch (record.type()) {
+                    case A, AAAA -> isKnown(record.address(), audience);
+                    case CNAME -> isKnown(view.node(new NodeName(record.target())), audience);
+                    case SRV ->
+                        addressNames.contains(record.service().host().text())
+                                || isKnown(view.node(record.service().host()), audience);
+                    case TXT -> true;
+                })
+                .toList();
+        return new DnsSettings(dns.domain(), records, dns.upstreams());
+    }
+
+    private boolean isKnown(@Nullable Address address, Audience audience) {
+        GatewaySettings gateways = header.gateways();
+        return address != null
+                && (header.pools().stream().noneMatch(pool -> pool.contains(address))
+                        || (gateways != null && gateways.addresses().contains(address))
+                        || isKnown(view.node(address), audience));
+    }
+
+    private boolean isKnown(Optional<Node> node, Audience audience) {
+        return node.map(Node::id)
+                .flatMap(this::find)
+                .filter(entry ->
+                        entry.audience().equals(audience) || entry.scope().isConnectedTo(audience.scope()))
+                .isPresent();
+    }
+}

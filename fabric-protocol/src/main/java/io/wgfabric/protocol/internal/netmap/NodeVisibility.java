@@ -1,0 +1,236 @@
+package io.wgfabric.protocol.internal.netmap;
+
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.Topology;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.policy.AccessRule;
+import io.wgfabric.api.policy.PolicySelector;
+import io.wgfabric.api.policy.PolicySelector.Kind;
+import java.util.BitSet;
+import java.util.Collection;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which nodes may know of each other. Under an access policy, two nodes do if a rule allows a connection between
+ * them in either direction. A router counts as its subnets too, and an exit node as the internet. The nodes that serve
+ * the whole cluster see every node, and are seen by all. Thread-safe.
+ */
+public final class NodeVisibility {
+
+    /**
+     * A node's place in the access policy. Nodes with equal scopes see the same nodes, and get the same rules. Immutable.
+     */
+    public static final class Scope {
+        /** The scope of the nodes that see everything, which are all nodes of a mesh without a policy. */
+        public static final Scope ALL = new Scope(new BitSet(), new BitSet(), null, false);
+
+        private static final Scope UNRESTRICTED_SPOKE = new Scope(new BitSet(), new BitSet(), null, true);
+
+        /** The indexes of the rules that have the node as a source, and as a destination. */
+        private final BitSet asSource;
+
+        private final BitSet asDestination;
+        private final @Nullable List<AccessRule> rules;
+        private final boolean isSpoke;
+        private final int hash;
+
+        private Scope(BitSet asSource, BitSet asDestination, @Nullable List<AccessRule> rules, boolean isSpoke) {
+            this.asSource = asSource;
+            this.asDestination = asDestination;
+            this.rules = rules;
+            this.isSpoke = isSpoke;
+            hash = Objects.hash(asSource, asDestination, rules, isSpoke);
+        }
+
+        /** Returns whether the policy lets the nodes of two scopes know of each other. The relation is symmetric. */
+        public boolean isConnectedTo(Scope other) {
+            return rules == null
+                    || other.rules == null
+                    || asSource.intersects(other.asDestination)
+                    || asDestination.intersects(other.asSource);
+        }
+
+        /** Returns whether the nodes of two scopes are in each other's netmaps. Two spokes never are. */
+        public boolean sees(Scope other) {
+            return isConnectedTo(other) && !(isSpoke && other.isSpoke);
+        }
+
+        boolean isSpoke() {
+            return isSpoke;
+        }
+
+        /** Returns the rules that concern the node, without the selectors of hidden nodes. Null if nothing is hidden. */
+        @Nullable List<AccessRule> rules() {
+            return rules;
+        }
+
+        /** Returns a scope that is connected to everything that one of the given scopes is connected to. */
+        static Scope union(Collection<Scope> scopes) {
+            BitSet sources = new BitSet();
+            BitSet destinations = new BitSet();
+            for (Scope scope : scopes) {
+                if (scope.rules == null) {
+                    return ALL;
+                }
+                sources.or(scope.asSource);
+                destinations.or(scope.asDestination);
+            }
+            return new Scope(sources, destinations, List.of(), false);
+        }
+
+        @Override
+        public boolean equals(@Nullable Object object) {
+            return this == object
+                    || (object instanceof Scope other
+                            && isSpoke == other.isSpoke
+                            && asSource.equals(other.asSource)
+                            && asDestination.equals(other.asDestination)
+                            && Objects.equals(rules, other.rules));
+        }
+
+        @Override
+        public int hashCode() {
+            return hash;
+        }
+    }
+
+    /** All that a scope depends on. Most nodes have the same traits as many others. */
+    private record Traits(Set<PolicySelector> selectors, boolean isSpoke, boolean isExitNode) {}
+
+    private final Cluster cluster;
+    private final @Nullable List<AccessRule> rules;
+    private final Map<PolicySelector, BitSet> rulesBySource = new HashMap<>();
+    private final Map<PolicySelector, BitSet> rulesByDestination = new HashMap<>();
+    private final Map<PolicySelector, Prefix> ranges = new HashMap<>();
+    private final Map<NodeRole, PolicySelector> roles = new EnumMap<>(NodeRole.class);
+    private final Set<PolicySelector> internetSelectors = new HashSet<>(Set.of(PolicySelector.INTERNET));
+    private final Map<Traits, Scope> scopes = new ConcurrentHashMap<>();
+
+    private NodeVisibility(Cluster cluster) {
+        this.cluster = cluster;
+        rules = cluster.accessPolicy().map(AccessPolicy::expandedRules).orElse(null);
+        for (int i = 0; rules != null && i < rules.size(); i++) {
+            index(rules.get(i).from(), i, rulesBySource);
+            index(rules.get(i).to(), i, rulesByDestination);
+        }
+    }
+
+    private void index(List<PolicySelector> selectors, int rule, Map<PolicySelector, BitSet> index) {
+        for (PolicySelector selector : selectors) {
+            index.computeIfAbsent(selector, key -> new BitSet()).set(rule);
+            if (selector.kind() == Kind.ROLE) {
+                roles.put(selector.role(), selector);
+            } else if (selector.kind() == Kind.NETWORK) {
+                ranges.put(selector, selector.prefix());
+                if (SubnetRouteFilter.hasPublicAddresses(selector.prefix())) {
+                    internetSelectors.add(selector);
+                }
+            }
+        }
+    }
+
+    /** Indexes the policy of a bootstrapped cluster, unless {@code previous} has done so for the same settings. */
+    @SuppressWarnings("ReferenceEquality")
+    public static NodeVisibility of(FabricStateView view, @Nullable NodeVisibility previous) {
+        Cluster cluster = view.cluster().orElseThrow();
+        return previous != null && previous.cluster == cluster ? previous : new NodeVisibility(cluster);
+    }
+
+    /** Returns whether two active nodes are in each other's netmaps. A node is always in its own. */
+    public boolean sees(Node a, Node b) {
+        return a.id().equals(b.id()) || scopeOf(a).sees(scopeOf(b));
+    }
+
+    public Scope scopeOf(Node node) {
+        boolean hasHubs = cluster.meshSettings().topology() == Topology.HUB;
+        if (node.isManager() || node.isGateway() || (hasHubs && node.isHub())) {
+            return Scope.ALL;
+        }
+        // Spokes must see devices, to know which gateway a device's packets come from.
+        boolean isSpoke = hasHubs && !node.isDevice();
+        if (rules == null) {
+            return isSpoke ? Scope.UNRESTRICTED_SPOKE : Scope.ALL;
+        }
+        // Standby routes count, so that a failover does not change who sees whom.
+        List<Prefix> subnets = subnets(node);
+        var traits = new Traits(
+                matchingSelectors(node, subnets),
+                isSpoke,
+                subnets.size() < node.routing().approved().size());
+        if (scopes.size() > ClusterLimits.MAX_NODES) {
+            scopes.clear();
+        }
+        return scopes.computeIfAbsent(traits, this::newScope);
+    }
+
+    private static List<Prefix> subnets(Node node) {
+        return node.routing().approved().stream()
+                .filter(route -> route.length() > 0)
+                .toList();
+    }
+
+    private Set<PolicySelector> matchingSelectors(Node node, List<Prefix> subnets) {
+        Set<PolicySelector> matches = new HashSet<>();
+        matches.add(PolicySelector.ANY);
+        matches.add(new PolicySelector(Kind.NODE, node.name().text()));
+        Optional.ofNullable(roles.get(node.role())).ifPresent(matches::add);
+        node.tags().forEach(tag -> matches.add(new PolicySelector(Kind.TAG, tag)));
+        List<Address> addresses = node.usableAddresses();
+        ranges.forEach((selector, range) -> {
+            if (addresses.stream().anyMatch(range::contains) || subnets.stream().anyMatch(range::overlaps)) {
+                matches.add(selector);
+            }
+        });
+        matches.removeIf(selector -> !rulesBySource.containsKey(selector) && !rulesByDestination.containsKey(selector));
+        return matches;
+    }
+
+    private Scope newScope(Traits traits) {
+        List<AccessRule> all = Objects.requireNonNull(rules);
+        Set<PolicySelector> sources = traits.selectors();
+        Set<PolicySelector> destinations = new HashSet<>(sources);
+        if (traits.isExitNode()) {
+            destinations.addAll(internetSelectors);
+        }
+        BitSet asSource = lookUp(sources, rulesBySource);
+        BitSet asDestination = lookUp(destinations, rulesByDestination);
+        // The other sources of a rule are hidden from a source, unless it is also a destination, and vice versa.
+        List<AccessRule> own = IntStream.range(0, all.size())
+                .filter(i -> asSource.get(i) || asDestination.get(i))
+                .mapToObj(i -> new AccessRule(
+                        asDestination.get(i)
+                                ? all.get(i).from()
+                                : retain(all.get(i).from(), sources),
+                        asSource.get(i) ? all.get(i).to() : retain(all.get(i).to(), destinations),
+                        all.get(i).ports()))
+                .toList();
+
+        return new Scope(asSource, asDestination, own, traits.isSpoke());
+    }
+
+    private static BitSet lookUp(Set<PolicySelector> selectors, Map<PolicySelector, BitSet> index) {
+        BitSet matches = new BitSet();
+        selectors.stream().map(index::get).filter(Objects::nonNull).forEach(matches::or);
+        return matches;
+    }
+
+    private static List<PolicySelector> retain(List<PolicySelector> selectors, Set<PolicySelector> matching) {
+        return selectors.stream().filter(matching::contains).toList();
+    }
+}

@@ -1,0 +1,200 @@
+package io.wgfabric.javalin.internal;
+
+import io.wgfabric.protocol.internal.ratelimit.ClientIpNormalizer;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLEngine;
+import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.io.ssl.SslConnection;
+import org.eclipse.jetty.server.Connector;
+import org.eclipse.jetty.server.SslConnectionFactory;
+import org.eclipse.jetty.util.BufferUtil;
+import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.ssl.SslContextFactory;
+import org.eclipse.jetty.util.thread.Scheduler;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Admits only as many TLS handshakes as the server can finish. Only a few threads answer new clients, which leaves
+ * CPU time for established connections and Raft. Other clients wait in a {@link HandshakeQueue}, and are shed before any
+ * cryptography if their turn does not come. A turn covers only the server's own work, so a slow client cannot prolong it.
+ * Thread-safe.
+ */
+final class HandshakeLimiter {
+    enum Outcome {
+        ADMITTED,
+        SHED,
+        ABANDONED
+    }
+
+    /** A fatal {@code internal_error} alert (RFC 8446 section 6.2). Unlike a plain close, it makes agents back off. */
+    private static final byte[] OVERLOAD_ALERT = {21, 3, 3, 0, 2, 2, 80};
+
+    /** The wait from which nodes may miss their deadlines. */
+    private static final Duration OVERLOAD_WAIT = Duration.ofSeconds(1);
+
+    /** Ends the turn of a thread that has gone on to handle the client's first request, which may block. */
+    private static final Duration MAX_TURN = Duration.ofMillis(250);
+
+    /** Fits a ClientHello with a post-quantum key share. TLS reads the rest of a longer one itself. */
+    private static final int HELLO_BYTES = 4 << 10;
+
+    private static final int MAX_OPERATOR_ADDRESSES = 256;
+
+    private final Runnable onOverload;
+    private final Map<Outcome, LongAdder> counts = new EnumMap<>(Outcome.class);
+
+    // Guarded by this.
+    private final HandshakeQueue<QueuedConnection> queue;
+    private final Set<String> operatorAddresses = new LinkedHashSet<>();
+    private int freeTurns;
+
+    HandshakeLimiter(int concurrency, int capacity, Runnable onOverload) {
+        freeTurns = concurrency;
+        queue = new HandshakeQueue<>(capacity);
+        this.onOverload = onOverload;
+        Stream.of(Outcome.values()).forEach(outcome -> counts.put(outcome, new LongAdder()));
+    }
+
+    LongAdder count(Outcome outcome) {
+        return Objects.requireNonNull(counts.get(outcome));
+    }
+
+    /** Prefers further handshakes from an address at which an operator has authenticated, like those from this host. */
+    synchronized void addOperatorAddress(String address) {
+        operatorAddresses.remove(address);
+        operatorAddresses.add(address);
+        if (operatorAddresses.size() > MAX_OPERATOR_ADDRESSES) {
+            operatorAddresses.remove(operatorAddresses.iterator().next());
+        }
+    }
+
+    /** Returns a factory for TLS connections whose handshakes wait for their turn. */
+    SslConnectionFactory connectionFactory(SslContextFactory.Server ssl, String nextProtocol) {
+        return new SslConnectionFactory(ssl, nextProtocol) {
+            @Override
+            protected SslConnection newSslConnection(Connector connector, EndPoint endPoint, SSLEngine engine) {
+                return new QueuedConnection(connector, ssl, endPoint, engine);
+            }
+        };
+    }
+
+    private synchronized void enqueue(QueuedConnection connection, InetAddress remote, InetAddress local) {
+        String address = ClientIpNormalizer.normalize(remote.getHostAddress());
+        queue.add(connection, address, remote.equals(local) || operatorAddresses.contains(address), System.nanoTime());
+    }
+
+    /** Starts a turn if one is free, and sheds the handshakes that cannot wait any longer. */
+    private void dispatch(int endedTurns) {
+        QueuedConnection next;
+        List<QueuedConnection> excess;
+        boolean isOverloaded;
+        synchronized (this) {
+            freeTurns += endedTurns;
+            next = freeTurns > 0 ? queue.poll() : null;
+            freeTurns -= next == null ? 0 : 1;
+            long now = System.nanoTime();
+            excess = queue.removeExcess(now);
+            isOverloaded = !excess.isEmpty() || queue.longestWait(now).compareTo(OVERLOAD_WAIT) >= 0;
+        }
+        if (next != null) {
+            next.startTurn();
+        }
+        excess.forEach(QueuedConnection::shed);
+        if (isOverloaded) {
+            onOverload.run();
+        }
+    }
+
+    /** A TLS connection that waits for a turn whenever it has input, until it has answered the ClientHello. */
+    private final class QueuedConnection extends SslConnection {
+        /** More than a HelloRetryRequest with a cookie, after which the expensive work is still to come. */
+        private static final int MIN_RESPONSE_BYTES = 256;
+
+        private final Scheduler scheduler;
+        private volatile boolean isAdmitted;
+
+        QueuedConnection(Connector connector, SslContextFactory ssl, EndPoint endPoint, SSLEngine engine) {
+            super(connector.getByteBufferPool(), connector.getExecutor(), ssl, endPoint, engine);
+            scheduler = connector.getScheduler();
+        }
+
+        @Override
+        public void onFillable() {
+            if (getBytesOut() < MIN_RESPONSE_BYTES
+                    && getEndPoint().getRemoteSocketAddress() instanceof InetSocketAddress remote
+                    && getEndPoint().getLocalSocketAddress() instanceof InetSocketAddress local) {
+                enqueue(this, remote.getAddress(), local.getAddress());
+                dispatch(0);
+            } else {
+                super.onFillable();
+            }
+        }
+
+        void startTurn() {
+            AtomicBoolean hasEnded = new AtomicBoolean();
+            Runnable endTurn = () -> dispatch(hasEnded.getAndSet(true) ? 0 : 1);
+            Scheduler.Task timeout = scheduler.schedule(endTurn, MAX_TURN);
+            try {
+                getExecutor().execute(() -> {
+                    respond();
+                    timeout.cancel();
+                    endTurn.run();
+                });
+            } catch (RejectedExecutionException e) {
+                shed();
+            }
+        }
+
+        private void respond() {
+            if (!isAdmitted) {
+                ByteBuffer hello = readHello();
+                if (hello == null) {
+                    return;
+                }
+                isAdmitted = true;
+                count(Outcome.ADMITTED).increment();
+                onUpgradeTo(hello);
+            }
+            super.onFillable();
+        }
+
+        void shed() {
+            // Closing a socket with unread input would reset it, and the client could lose the alert.
+            if (readHello() != null) {
+                count(Outcome.SHED).increment();
+                getEndPoint().write(Callback.from(() -> getEndPoint().close()), ByteBuffer.wrap(OVERLOAD_ALERT));
+            }
+        }
+
+        /** Returns the input that has arrived. Closes the connection and returns null if the client has given up. */
+        private @Nullable ByteBuffer readHello() {
+            ByteBuffer hello = BufferUtil.allocate(HELLO_BYTES);
+            try {
+                getEndPoint().fill(hello);
+                // Only a second read shows whether the end of the stream follows.
+                if (getEndPoint().fill(hello) >= 0) {
+                    return hello;
+                }
+                getEndPoint().close();
+            } catch (IOException e) {
+                getEndPoint().close(e);
+            }
+            count(Outcome.ABANDONED).add(hello.hasRemaining() ? 1 : 0);
+            return null;
+        }
+    }
+}

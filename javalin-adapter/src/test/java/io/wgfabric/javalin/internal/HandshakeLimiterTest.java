@@ -1,0 +1,50 @@
+package io.wgfabric.javalin.internal;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.ApiProblemType;
+import io.wgfabric.protocol.internal.client.ControlPlaneClient;
+import io.wgfabric.protocol.internal.client.ControlPlaneException;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import javax.net.ssl.SSLContext;
+import org.eclipse.jetty.server.HttpConnectionFactory;
+import org.eclipse.jetty.server.Server;
+import org.eclipse.jetty.server.ServerConnector;
+import org.eclipse.jetty.util.ssl.SslContextFactory;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(60)
+class HandshakeLimiterTest {
+    @Test
+    void agentRecognizesAShedHandshake() throws Exception {
+        CountDownLatch overload = new CountDownLatch(1);
+        var limiter = new HandshakeLimiter(/* concurrency= */ 0, /* capacity= */ 0, overload::countDown);
+        var ssl = new SslContextFactory.Server();
+        ssl.setSslContext(SSLContext.getDefault());
+        var server = new Server();
+        var connector =
+                new ServerConnector(server, limiter.connectionFactory(ssl, "http/1.1"), new HttpConnectionFactory());
+        connector.setHost("127.0.0.1");
+        server.addConnector(connector);
+        server.start();
+        try (var client = new ControlPlaneClient(
+                SSLContext.getDefault(), List.of("127.0.0.1:" + connector.getLocalPort()), null)) {
+            for (int i = 0; i < 20; i++) {
+                var failure = assertThrows(ControlPlaneException.class, () -> client.openStream("/v1/watch"));
+                assertTrue(
+                        failure.is(ApiProblemType.OVERLOADED) && failure.isTransient() && failure.hadNoEffect(),
+                        failure::toString);
+                assertSame(failure, client.streamConnectFailure());
+            }
+            overload.await();
+            assertEquals(0, limiter.count(HandshakeLimiter.Outcome.ADMITTED).sum());
+        } finally {
+            server.stop();
+        }
+    }
+}

@@ -1,0 +1,67 @@
+package io.wgfabric.scale.policy;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.scale.support.NamespaceTestBase;
+import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.ContinuousPing;
+import io.wgfabric.simulation.internal.machine.TestFileUtils;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Verifies with real agents that tenants connect directly, and that a policy hides nodes without disturbing others. */
+@Tag("policy")
+final class HiddenNodesTest extends NamespaceTestBase {
+    private static final String TENANT_RULE = "{from: ['tag:tenant:a'], to: ['tag:tenant:a']}";
+
+    HiddenNodesTest() {
+        super(1);
+    }
+
+    @Test
+    void policyHidesAndRevealsPeersWithoutInterruptingATenant() {
+        NodeDriver guest = addPeer("guest");
+        NodeDriver colleague = addPeer("colleague");
+        NodeDriver payroll = addPeer("payroll");
+        List.of(guest, colleague).forEach(node -> cluster.runCliJson("node", "tag", node.name(), "+tenant:a"));
+        guest.host().awaitPing(payroll.v4());
+        guest.host().awaitPing(colleague.v4());
+
+        try (ContinuousPing pings = guest.startPing(colleague.v4(), Duration.ofMillis(10))) {
+            pings.awaitReplies(10);
+            setPolicy(TENANT_RULE);
+            assertHidden(guest, payroll);
+            assertHidden(payroll, guest);
+            assertTrue(guest.isDirect(colleague));
+
+            setPolicy(TENANT_RULE, "{from: ['tag:tenant:a'], to: [%s], ports: [tcp/443]}".formatted(payroll.v4()));
+            guest.host().awaitPing(payroll.v4());
+            assertTrue(knowledgeOf(guest).contains(payroll.name()));
+
+            setPolicy(TENANT_RULE);
+            assertHidden(guest, payroll);
+            assertEquals(0, pings.stop().lost());
+        }
+    }
+
+    private void assertHidden(NodeDriver observer, NodeDriver hidden) {
+        String knowledge = knowledgeOf(observer);
+        Stream.concat(Stream.of(hidden.name(), hidden.v4().toString()), cluster.publicKeys(hidden).stream())
+                .forEach(detail -> assertFalse(knowledge.contains(detail), () -> detail + " in " + knowledge));
+        assertFalse(observer.reaches(hidden.v4()));
+    }
+
+    /** Returns a node's stored netmap, host names, WireGuard peers and status. */
+    private static String knowledgeOf(NodeDriver node) {
+        String stored = TestFileUtils.read(node.host().dataDirectory().resolve("netmap.jws"), 0);
+        String payload = new String(Base64.getUrlDecoder().decode(stored.split("\\.", -1)[1]), StandardCharsets.UTF_8);
+        return stored + payload + node.host().sh("cat /etc/hosts; wg show") + node.runCli("peer", "status");
+    }
+}
