@@ -159,8 +159,8 @@ public final class EmbeddedManager implements AutoCloseable {
             }
 
             @Override
-            public void reportOverload() {
-                Optional.ofNullable(service).ifPresent(RequestHandler::reportOverload);
+            public void reportOverload(boolean shedding) {
+                Optional.ofNullable(service).ifPresent(current -> current.reportOverload(shedding));
             }
         };
     }

@@ -26,6 +26,8 @@ public interface RequestHandler {
     /**
      * Reports that the server delays or refuses new connections because it is overloaded. Nodes may then be unable to
      * reach the manager, so it waits longer before it considers them offline. Does not block.
+     *
+     * @param shedding whether it has refused a connection, after which a node backs off for longer
      */
-    default void reportOverload() {}
+    default void reportOverload(boolean shedding) {}
 }

@@ -260,7 +260,7 @@ final class ConnectionLimitEnforcer extends Handler.Wrapper implements Connectio
                 evicted = authenticated.add(principal, this);
             }
             if (evicted == this) {
-                handler.reportOverload();
+                handler.reportOverload(/* shedding= */ true);
             }
             if (!NodeId.isValid(principal)) {
                 handshakes.addOperatorAddress(ClientIpNormalizer.normalize(address));

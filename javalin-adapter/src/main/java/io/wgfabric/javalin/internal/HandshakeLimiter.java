@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
 import org.eclipse.jetty.io.EndPoint;
@@ -54,7 +55,7 @@ final class HandshakeLimiter {
 
     private static final int MAX_OPERATOR_ADDRESSES = 256;
 
-    private final Runnable onOverload;
+    private final Consumer<Boolean> onOverload;
     private final Map<Outcome, LongAdder> counts = new EnumMap<>(Outcome.class);
 
     // Guarded by this.
@@ -62,7 +63,8 @@ final class HandshakeLimiter {
     private final Set<String> operatorAddresses = new LinkedHashSet<>();
     private int freeTurns;
 
-    HandshakeLimiter(int concurrency, int capacity, Runnable onOverload) {
+    /** @param onOverload called while handshakes are delayed, with whether any has been shed */
+    HandshakeLimiter(int concurrency, int capacity, Consumer<Boolean> onOverload) {
         freeTurns = concurrency;
         queue = new HandshakeQueue<>(capacity);
         this.onOverload = onOverload;
@@ -115,7 +117,7 @@ final class HandshakeLimiter {
         }
         excess.forEach(QueuedConnection::shed);
         if (isOverloaded) {
-            onOverload.run();
+            onOverload.accept(!excess.isEmpty());
         }
     }
 

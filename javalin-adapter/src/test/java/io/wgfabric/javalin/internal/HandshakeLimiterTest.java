@@ -23,7 +23,7 @@ class HandshakeLimiterTest {
     @Test
     void agentRecognizesAShedHandshake() throws Exception {
         CountDownLatch overload = new CountDownLatch(1);
-        var limiter = new HandshakeLimiter(/* concurrency= */ 0, /* capacity= */ 0, overload::countDown);
+        var limiter = new HandshakeLimiter(/* concurrency= */ 0, /* capacity= */ 0, shedding -> overload.countDown());
         var ssl = new SslContextFactory.Server();
         ssl.setSslContext(SSLContext.getDefault());
         var server = new Server();

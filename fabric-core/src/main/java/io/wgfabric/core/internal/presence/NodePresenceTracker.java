@@ -132,6 +132,7 @@ public final class NodePresenceTracker {
     private final OverloadWindow overloads = new OverloadWindow();
     private final OverloadWindow pauses = new OverloadWindow();
     private final AtomicBoolean hasUnsharedOverload = new AtomicBoolean();
+    private final AtomicBoolean hasUnsharedShedding = new AtomicBoolean();
 
     /** Creates a tracker. The clock must be monotonic, so that setting the time cannot mark nodes offline. */
     public NodePresenceTracker(InstantSource clock, Timing timing) {
@@ -285,8 +286,9 @@ public final class NodePresenceTracker {
     }
 
     /** Records that this manager delays or sheds new connections. The other managers learn of it by gossip. */
-    public void recordOverload() {
-        extendOverload(clock.instant());
+    public void recordOverload(boolean shedding) {
+        extendOverload(clock.instant(), shedding);
+        hasUnsharedShedding.compareAndSet(false, shedding);
         hasUnsharedOverload.set(true);
     }
 
@@ -304,8 +306,11 @@ public final class NodePresenceTracker {
         clusterSize = nodes;
     }
 
-    private void extendOverload(Instant now) {
-        overloads.extend(now, now.plus(Timing.MAX_RETRY_DELAY).plus(timing.offlineAfter()));
+    private void extendOverload(Instant now, boolean shedding) {
+        Duration backoff = shedding
+                ? Timing.MAX_RETRY_DELAY.plus(timing.offlineAfter())
+                : Timing.reconnectSpread(clusterSize).plus(timing.heartbeatInterval());
+        overloads.extend(now, now.plus(backoff));
     }
 
     /** Records that this manager has not run for a while, so that signs of life may still be waiting for it. */
@@ -377,7 +382,7 @@ public final class NodePresenceTracker {
             PresenceGossip.requestHeartbeats(log);
         }
         if (hasUnsharedOverload.getAndSet(false)) {
-            PresenceGossip.sendOverload(log);
+            PresenceGossip.sendOverload(log, hasUnsharedShedding.getAndSet(false));
         }
         PresenceGossip.sendHeartbeats(log, drain(pendingGossip, (node, last) -> toGossip(node, last, now)));
         PresenceGossip.sendTunnelReports(
@@ -431,8 +436,8 @@ public final class NodePresenceTracker {
                     recordPairs(entry.node(), now.minusMillis(Math.max(0, entry.ageMillis())), entry.tunnels());
                 }
             }
-        } else if (datagram instanceof PresenceGossip.Overload) {
-            extendOverload(now);
+        } else if (datagram instanceof PresenceGossip.Overload overload) {
+            extendOverload(now, overload.shedding());
         } else if (datagram instanceof PresenceGossip.Suspects batch) {
             batch.suspects().stream()
                     .filter(this::isKnown)

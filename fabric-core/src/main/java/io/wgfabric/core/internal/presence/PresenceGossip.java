@@ -29,10 +29,10 @@ final class PresenceGossip {
             @Nullable List<HeartbeatEntry> heartbeats,
             @Nullable List<TunnelReportEntry> tunnels,
             @Nullable List<NodeId> suspects,
-            @Nullable Boolean overloaded) {}
+            @Nullable Boolean shedding) {}
 
     /** A manager's statement that it delays or sheds new connections. */
-    record Overload(boolean overloaded) implements Datagram {}
+    record Overload(boolean shedding) implements Datagram {}
 
     /** An empty list requests all heartbeats that the receiver knows. */
     record Heartbeats(List<HeartbeatEntry> heartbeats) implements Datagram {
@@ -93,8 +93,8 @@ final class PresenceGossip {
         log.broadcast(Json.write(new Heartbeats(List.of())));
     }
 
-    static void sendOverload(ReplicatedLog log) {
-        log.broadcast(Json.write(new Overload(true)));
+    static void sendOverload(ReplicatedLog log, boolean shedding) {
+        log.broadcast(Json.write(new Overload(shedding)));
     }
 
     static void sendHeartbeats(ReplicatedLog log, Iterator<HeartbeatEntry> entries) {
@@ -131,8 +131,8 @@ final class PresenceGossip {
             if (any.tunnels() != null) {
                 return Optional.of(new TunnelReports(any.tunnels()));
             }
-            if (Boolean.TRUE.equals(any.overloaded())) {
-                return Optional.of(new Overload(true));
+            if (any.shedding() != null) {
+                return Optional.of(new Overload(any.shedding()));
             }
             return Optional.ofNullable(any.suspects()).map(Suspects::new);
         } catch (JacksonException e) {

@@ -318,7 +318,7 @@ class NodePresenceTrackerTest {
         now = now.plusSeconds(60);
         presence.recordHeartbeat(NODE, heartbeat(1));
         NodePresenceTracker other = new NodePresenceTracker(clock, Timing.DEFAULT);
-        other.recordOverload();
+        other.recordOverload(/* shedding= */ true);
         other.gossip(ReplicatedLogStub.create(datagram -> presence.onGossip("m2", datagram)));
 
         now = now.plus(Timing.MAX_RETRY_DELAY);
@@ -335,7 +335,7 @@ class NodePresenceTrackerTest {
         presence.recordHeartbeat(NODE, heartbeat(1));
         for (int second = 0; second < OverloadWindow.MAX_EXCUSED_SILENCE.toSeconds(); second++) {
             assertFalse(presence.isOffline(NODE));
-            presence.recordOverload();
+            presence.recordOverload(/* shedding= */ true);
             now = now.plusSeconds(1);
         }
         assertTrue(presence.isOffline(NODE));
@@ -350,6 +350,14 @@ class NodePresenceTrackerTest {
         assertEquals(Status.SUSPECT, presence.status(NODE));
 
         now = now.plus(Timing.DEFAULT.heartbeatInterval());
+        assertEquals(Status.OFFLINE, presence.status(NODE));
+    }
+
+    @Test
+    void briefDelayDoesNotPostponeDetection() {
+        presence.recordHeartbeat(NODE, heartbeat(1));
+        presence.recordOverload(/* shedding= */ false);
+        now = now.plus(Timing.DEFAULT.offlineAfter());
         assertEquals(Status.OFFLINE, presence.status(NODE));
     }
 }

@@ -239,8 +239,8 @@ public final class RestService implements RequestHandler, AutoCloseable {
     }
 
     @Override
-    public void reportOverload() {
-        context.presence().recordOverload();
+    public void reportOverload(boolean shedding) {
+        context.presence().recordOverload(shedding);
     }
 
     /** Exports the number of TLS handshakes that had the given outcome. */
