@@ -36,7 +36,6 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -317,7 +316,6 @@ final class Doctor {
         findings.addAll(
                 new MembershipChecks(node, RestFabricClient.using(client), installation.startCommand()).run(reports));
         if (identity.interfaceName() != null) {
-            checkNeighborLimits(reports);
             checkPathMtus(identity.interfaceName(), reports, proxies);
         }
     }
@@ -387,20 +385,12 @@ final class Doctor {
             }
             LocalNodeStatus.firewallConflicts(netmap, identity)
                     .forEach(conflict -> add(NodeHealthChecks.firewallFinding(conflict)));
+            findings.addAll(HostPrerequisiteChecks.checkNeighborLimits(
+                    netmap.agents().size(), HostFactsCollector.neighborLimits()));
         } catch (IOException e) {
             add(DiagnosticResult.failed(
                     "routing", "this node has no network configuration", String.valueOf(e.getMessage())));
         }
-    }
-
-    private void checkNeighborLimits(List<ManagerReport> reports) {
-        int nodes = reports.stream()
-                .map(ManagerReport::status)
-                .filter(Objects::nonNull)
-                .mapToInt(status -> status.nodes().getOrDefault("total", 0))
-                .max()
-                .orElse(0);
-        findings.addAll(HostPrerequisiteChecks.checkNeighborLimits(nodes, HostFactsCollector.neighborLimits()));
     }
 
     private void checkPathMtus(String interfaceName, List<ManagerReport> reports, ProxySettings proxies) {

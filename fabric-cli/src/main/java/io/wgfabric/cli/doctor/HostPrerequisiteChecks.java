@@ -155,15 +155,15 @@ final class HostPrerequisiteChecks {
     }
 
     /**
-     * Checks that the kernel's neighbor (ARP) table is large enough for the cluster. Each limit, keyed by sysctl name,
-     * must exceed the number of nodes.
+     * Checks that the kernel's neighbor (ARP) table is large enough. Each limit, keyed by sysctl name, must exceed the
+     * number of nodes in this node's netmap, because it has no tunnel to any other.
      */
     static List<DiagnosticResult> checkNeighborLimits(int nodes, SortedMap<String, Integer> limits) {
         if (limits.isEmpty()) {
             return List.of();
         }
         String message = "the kernel's neighbor (ARP) table holds up to " + Collections.min(limits.values())
-                + " entries; this host may need one for each of the cluster's " + nodes + " nodes";
+                + " entries; this host may need one for each of the " + nodes + " nodes in its netmap";
         String remedy = limits.entrySet().stream()
                 .filter(limit -> limit.getValue() <= nodes)
                 .map(limit -> " " + limit.getKey() + "=" + 2 * nodes)

@@ -36,6 +36,9 @@ final class NodeHealthChecks {
 
     static final int IPV6_OVERHEAD = 80;
 
+    /** Limits the findings about other nodes, because many nodes can share one configuration error. */
+    private static final int MAX_REPORTED_NODES = 10;
+
     static final String FORWARD_UDP = "a load balancer or port mapping must forward that port for UDP as well as TCP";
 
     private NodeHealthChecks() {}
@@ -158,7 +161,8 @@ final class NodeHealthChecks {
                                 "underlay",
                                 "node " + member.name() + " publishes the overlay address " + address
                                         + " as its endpoint",
-                                "correct the --advertise option of that node")));
+                                "correct the --advertise option of that node")))
+                .limit(MAX_REPORTED_NODES);
         // A manager's current address is in the netmap.
         String advertise = identity.role() == NodeRole.PEER ? identity.advertise() : null;
         Stream<DiagnosticResult> resolved = Stream.concat(

@@ -196,7 +196,7 @@ class HostPrerequisiteChecksTest {
                         "limits",
                         Severity.WARNING,
                         "the kernel's neighbor (ARP) table holds up to 1024 entries;"
-                                + " this host may need one for each of the cluster's 1100 nodes",
+                                + " this host may need one for each of the 1100 nodes in its netmap",
                         "sysctl -w v4=2200")),
                 HostPrerequisiteChecks.checkNeighborLimits(1100, limits));
         assertSeverity(
