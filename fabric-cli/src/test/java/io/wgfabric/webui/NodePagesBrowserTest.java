@@ -4,8 +4,10 @@ import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertTha
 import static io.wgfabric.webui.BrowserTestActions.button;
 import static io.wgfabric.webui.BrowserTestActions.navigate;
 import static io.wgfabric.webui.BrowserTestActions.row;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.microsoft.playwright.Locator;
+import com.microsoft.playwright.Route;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.Address;
@@ -14,9 +16,12 @@ import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.state.InternalCommand;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Tests the node list and the page of a node. */
+/** Tests the node list, the page of a node and the list of node pairs. */
 class NodePagesBrowserTest extends BrowserTestBase {
     @Test
     void nodePageFollowsNodeUntilAfterItsRemoval() throws Exception {
@@ -70,6 +75,66 @@ class NodePagesBrowserTest extends BrowserTestBase {
 
         assertTexts("tbody th", "web-10", "web-3", "web-2", "m1");
         assertTexts("[aria-sort=descending] :focus", "Name");
+    }
+
+    @Test
+    void paginatesSortsAndSearchesTenThousandNodes() {
+        openLargeNodeList(new AtomicInteger());
+        Locator names = page.locator("tbody th");
+        assertThat(names).hasCount(150);
+
+        button(page, "Next").click();
+        assertThat(names.first()).hasText("p150");
+        page.locator("#filter").fill("p1");
+        assertTexts(".pagination > span", "Rows 1–150 of 1111");
+        page.locator("#filter").fill("");
+        button(page, "Name").dblclick();
+        assertThat(names.first()).hasText("p9999");
+    }
+
+    @Test
+    void changeUpdatesBadgeWithoutReloadingLargeNodeList() throws Exception {
+        NodeId id = join("web-1");
+        AtomicInteger downloads = new AtomicInteger();
+        openLargeNodeList(downloads);
+        assertThat(page.locator("#state")).containsText("Updates about every");
+        assertThat(page.locator("#alarm")).isEmpty();
+
+        fabric.submit(new Command.QuarantineNode(id, "lost"));
+
+        assertTexts("#alarm", "1 issue needs attention");
+        assertEquals(1, downloads.get());
+    }
+
+    /** Opens a list of 10,000 stub nodes, each padded to the size of a real one. */
+    private void openLargeNodeList(AtomicInteger downloads) {
+        String body = IntStream.range(0, 10_000)
+                .mapToObj(number -> """
+                        {"id":"%s","name":"p%d","status":"online","role":"peer","addresses":[],"tags":[],"padding":"%s"}
+                        """.formatted(NodeId.of(number), number, "x".repeat(900)))
+                .collect(Collectors.joining(",", "{\"items\":[", "]}"));
+        // The overview would also request the list.
+        navigate(page, "Tokens");
+        page.route(url -> url.endsWith("/v1/nodes"), route -> {
+            downloads.incrementAndGet();
+            route.fulfill(new Route.FulfillOptions()
+                    .setContentType("application/json")
+                    .setBody(body));
+        });
+        navigate(page, "Nodes");
+    }
+
+    @Test
+    void meshOmitsPairsThatThePolicyHides() throws Exception {
+        join("web-1");
+        join("web-2");
+        navigate(page, "Mesh");
+        assertThat(row(page, "web-1 – web-2")).isVisible();
+
+        fabric.setPolicy("{'rules':[]}");
+
+        assertThat(row(page, "web-1 – web-2")).hasCount(0);
+        assertThat(row(page, "m1 – web-1")).isVisible();
     }
 
     @Test

@@ -342,7 +342,7 @@ class WebUiBrowserTest {
         assertThat(rows).hasCount(150);
         assertThat(rows.first()).containsText("p7 – p999unreachable");
         assertThat(rows.nth(1)).containsText("p7 – p8relayed via p1 (UDP)");
-        assertThat(page.locator("caption").first()).containsText("999 pairs (849 more not shown)");
+        assertThat(page.locator("caption").first()).containsText("999 pairs. Idle pairs are not listed.");
         assertFalse(requestedPaths.contains("/v1/mesh/tunnels"), requestedPaths.toString());
     }
 

@@ -66,7 +66,7 @@ export function mount(container, context) {
         "No address pools."));
       render(addressTable, table(`${allocations.length} addresses leased, reserved or in cooldown`,
         ["Address", "State", "Node", "Reserved for", "Available", "Actions"],
-        allocations.map((allocation) => [copyable(allocation.address), status(allocation.state), allocation.node && nodeLink(allocation.name ?? allocation.node, allocation.node), allocation.reservedFor ?? "",
+        allocations.map((allocation) => [() => copyable(allocation.address), () => status(allocation.state), () => allocation.node && nodeLink(allocation.name ?? allocation.node, allocation.node), allocation.reservedFor ?? "",
           allocation.usableFrom ? relativeTime(allocation.usableFrom) : "",
           context.canWrite && (allocation.reservedFor || allocation.state === "cooldown")
             ? button("Release", allocation.address, () => release(allocation, context))

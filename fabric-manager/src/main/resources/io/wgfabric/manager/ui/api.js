@@ -36,7 +36,14 @@ async function send(method, path, headers, body) {
   throw new ApiError(response.status, problem);
 }
 
-export const get = async (path) => (await send("GET", path, {})).json();
+/** The approximate total size of the responses that get() has returned. */
+export let receivedBytes = 0;
+
+export async function get(path) {
+  const text = await (await send("GET", path, {})).text();
+  receivedBytes += text.length;
+  return JSON.parse(text);
+}
 
 /** Sends a write request with a new idempotency key. With an entity tag, it fails if the object has changed. */
 export async function mutate(method, path, body, etag) {

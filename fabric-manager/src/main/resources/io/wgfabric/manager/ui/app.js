@@ -1,8 +1,9 @@
 // Application shell: session handling, routing and polling.
-import { get, redeem, signOut } from "./api.js";
+import { get, receivedBytes, redeem, signOut } from "./api.js";
 import { notify } from "./dialog.js";
-import { button, el, fragment, icon, link, refreshRelativeTimes, relativeTime, render } from "./dom.js";
+import { button, el, formatAge, fragment, icon, link, refreshRelativeTimes, relativeTime, render } from "./dom.js";
 import { renderSignIn } from "./signin.js";
+import { resetPagination } from "./table.js";
 import * as issues from "./issues.js";
 import * as overview from "./overview.js";
 import * as nodes from "./nodes.js";
@@ -37,6 +38,9 @@ const POLL_INTERVAL_MILLIS = 3_000;
 /** The view is reloaded after this many polls without a change, because heartbeats do not advance the revision. */
 const MAX_UNCHANGED_POLLS = 3;
 
+/** The average download rate of automatic reloads. A view with more data is reloaded less often. */
+const MAX_BYTES_PER_SECOND = 200_000;
+
 const main = document.getElementById("main");
 const nav = document.getElementById("views");
 const menuButton = document.getElementById("menu");
@@ -51,6 +55,8 @@ let timer;
 let busy = false;
 let lastFingerprint = "";
 let unchangedPolls = 0;
+let reloadedAt = 0;
+let reloadDelayMillis = 0;
 let disconnectedAt = null;
 
 /** Edits that the user has not applied yet, and the user who made them. They last until the page unloads. */
@@ -111,6 +117,7 @@ function route() {
   nav.querySelector("[aria-current]")?.removeAttribute("aria-current");
   nav.querySelector(`[href="#${name}"]`).setAttribute("aria-current", "page");
   setMenuOpen(false);
+  resetPagination();
   const heading = el("div");
   const toolbar = el("div", { class: "buttons" });
   const container = el("div", { class: "stack" });
@@ -137,6 +144,17 @@ function route() {
   refresh(true);
 }
 
+async function reloadView(view, cluster) {
+  const bytesBefore = receivedBytes;
+  reloadDelayMillis = 0;
+  await view.update(cluster);
+  if (view === activeView) {
+    main.removeAttribute("aria-busy");
+    reloadedAt = performance.now();
+    reloadDelayMillis = (1_000 * (receivedBytes - bytesBefore)) / MAX_BYTES_PER_SECOND;
+  }
+}
+
 /** Polls the cluster status and updates the active view if it has changed. */
 async function refresh(force) {
   clearTimeout(timer);
@@ -147,20 +165,18 @@ async function refresh(force) {
   const view = activeView;
   try {
     const cluster = await get("/v1/status");
-    const fingerprint = JSON.stringify([cluster.revision, cluster.epoch, cluster.nodes, cluster.leader, cluster.managers]);
+    const fingerprint = JSON.stringify([cluster.revision, cluster.epoch, cluster.nodes, cluster.degradedNodes, cluster.stale, cluster.leader, cluster.managers]);
     unchangedPolls = fingerprint === lastFingerprint ? unchangedPolls + 1 : 0;
-    if (force || unchangedPolls % MAX_UNCHANGED_POLLS === 0) {
-      await view.update(cluster);
-      if (view === activeView) {
-        main.removeAttribute("aria-busy");
-      }
+    if (force || (unchangedPolls % MAX_UNCHANGED_POLLS === 0 && performance.now() >= reloadedAt + reloadDelayMillis)) {
+      await reloadView(view, cluster);
     }
     if (fingerprint !== lastFingerprint) {
-      await issues.renderBadge(alertBadge, cluster);
+      issues.renderBadge(alertBadge, cluster);
     }
     lastFingerprint = fingerprint;
     disconnectedAt = null;
-    connectionStatus.replaceChildren(cluster.stale ? "No quorum: data may be stale" : `Live · revision ${cluster.revision}`);
+    const freshness = reloadDelayMillis > POLL_INTERVAL_MILLIS ? `Updates about every ${formatAge(reloadDelayMillis / 1_000)}` : `Live · revision ${cluster.revision}`;
+    connectionStatus.replaceChildren(cluster.stale ? "No quorum: data may be stale" : freshness);
   } catch (error) {
     if (error.status === 401) {
       onSignedOut(`You have been signed out: ${error.message.replace("; sign in again", "")}.`);

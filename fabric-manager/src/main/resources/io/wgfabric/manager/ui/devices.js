@@ -60,8 +60,8 @@ export function mount(container, context) {
       render(rows, table(count(devices.length, "device"),
         ["Name", "Status", "Address", "Gateway", "Handshake", "Transfer", "Expires", "Actions"],
         devices.map((node) => [
-          nodeLink(node.name, node.id), status(node.status), copyable(node.addresses[0]), node.device.gateway ? nodeLink(node.device.gateway) : "–", relativeTime(node.lastSeen),
-          transfer(node.device), relativeTime(node.device.expires), actionButtons(node, context, { compact: true }),
+          () => nodeLink(node.name, node.id), status(node.status), () => copyable(node.addresses[0]), node.device.gateway ? nodeLink(node.device.gateway) : "–", relativeTime(node.lastSeen),
+          () => transfer(node.device), relativeTime(node.device.expires), () => actionButtons(node, context, { compact: true }),
         ]), "No devices."));
     },
   };

@@ -45,7 +45,7 @@ export function mount(container, context) {
       const names = dns.names.sort((a, b) => a.node - b.node || byName(a, b));
       render(rows, table(`DNS records in ${dns.domain}`, ["Name", "Type", "Target", "Actions"], [
         ...dns.upstreams.map((rule) => [rule.domain, "upstream", copyableList(rule.servers), ""]),
-        ...names.map((row) => [row.node ? nodeLink(row.name) : row.name, row.type, copyable(row.target),
+        ...names.map((row) => [row.node ? () => nodeLink(row.name) : row.name, row.type, () => copyable(row.target),
           context.canWrite && !row.node ? button("Remove", `${row.name} ${row.target}`, () => removeRecord(row.name, context), "danger") : ""]),
       ], "No DNS records."));
     },

@@ -1,5 +1,5 @@
 // Detects cluster health issues, most severe first. An offline device is not an issue, because phones sleep.
-import { byName, list } from "./api.js";
+import { byName } from "./api.js";
 import { el, link, nodeLink, relativeTime } from "./dom.js";
 import { actionButtons } from "./nodes.js";
 
@@ -26,24 +26,28 @@ function nodeIssues(node, cluster) {
   return [];
 }
 
+const hasLostQuorum = (cluster) => cluster.stale || !cluster.leader;
+
 function findIssues(cluster, nodes) {
   const priority = (issue) => 2 * issue.critical + (issue.node.role === "mgmt");
   const issues = [...nodes].sort(byName).flatMap((node) => nodeIssues(node, cluster)).sort((a, b) => priority(b) - priority(a));
-  return cluster.stale || !cluster.leader
+  return hasLostQuorum(cluster)
     ? [{ critical: true, text: ["The managers have lost quorum. Existing tunnels keep working, but no changes can be made. Start the managers listed below."] }, ...issues]
     : issues;
 }
 
-const summary = (issues) => `${issues.length} ${issues.length === 1 ? "issue needs" : "issues need"} attention`;
+const summary = (total) => `${total} ${total === 1 ? "issue needs" : "issues need"} attention`;
 
-const severityClass = (issues) => (issues.some((issue) => issue.critical) ? "grave" : "mild");
+const severityClass = (critical) => (critical ? "grave" : "mild");
 
-/** Renders the issue badge in the header. Fetches the node list only if the cluster status suggests an issue. */
-export async function renderBadge(container, cluster) {
-  const allHealthy = cluster.nodes.online === cluster.nodes.total && !cluster.degradedNodes
-    && cluster.managers.every((manager) => ACTIVE_RAFT_ROLES.includes(manager.role));
-  const issues = findIssues(cluster, allHealthy ? [] : await list("/v1/nodes"));
-  container.replaceChildren(issues.length === 0 ? "" : el("a", { class: `badge ${severityClass(issues)}`, href: "#overview" }, summary(issues)));
+/** Renders the issue badge in the header. It is on every page, so it uses the counts in the status, not the node list. */
+export function renderBadge(container, cluster) {
+  const { nodes, degradedNodes = 0 } = cluster;
+  const unreachable = cluster.managers.filter((manager) => manager.role === "unreachable");
+  const total = nodes.total - nodes.online + degradedNodes
+    + unreachable.filter((manager) => manager.status === "online").length + Number(hasLostQuorum(cluster));
+  const critical = hasLostQuorum(cluster) || nodes.offline + degradedNodes + unreachable.length > 0;
+  container.replaceChildren(total === 0 ? "" : el("a", { class: `badge ${severityClass(critical)}`, href: "#overview" }, summary(total)));
 }
 
 export function panel(cluster, nodes, context) {
@@ -51,10 +55,10 @@ export function panel(cluster, nodes, context) {
   if (issues.length === 0) {
     return el("p", { class: "notice good" }, "All nodes are healthy");
   }
-  return el("section", { class: `issues ${severityClass(issues)}` },
-    el("h2", {}, summary(issues)),
+  return el("section", { class: `issues ${severityClass(issues.some((issue) => issue.critical))}` },
+    el("h2", {}, summary(issues.length)),
     el("ul", {}, ...issues.slice(0, MAX_LISTED_ISSUES).map((issue) =>
-      el("li", { class: issue.critical ? "grave" : "mild" },
+      el("li", { class: severityClass(issue.critical) },
         el("p", {}, issue.node && nodeLink(issue.node.name, issue.node.id), " ", ...issue.text),
         issue.node && actionButtons(issue.node, context, { labels: issue.actions })))),
     issues.length > MAX_LISTED_ISSUES && el("p", {}, link(`and ${issues.length - MAX_LISTED_ISSUES} more`, "nodes")));

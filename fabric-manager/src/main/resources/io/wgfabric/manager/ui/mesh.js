@@ -5,7 +5,7 @@ import { count, el, field, formatAge, link, nodeLink, render, status } from "./d
 import { matrix } from "./matrix.js";
 import { allPairs, countByState, handshakeLabel, isHubOrManager, nodePairs, otherEnd, pairClass, parseReport, pathLabel, STATES } from "./pairs.js";
 import { NARROW_WIDTH, ring } from "./ring.js";
-import { sortBy, table } from "./table.js";
+import { resetPagination, sortBy, table } from "./table.js";
 
 export const title = "Mesh";
 export const description = "The path that traffic takes between each pair of nodes.";
@@ -13,10 +13,12 @@ export const description = "The path that traffic takes between each pair of nod
 /** Maximum number of nodes whose labels fit around the ring. */
 const MAX_RING_NODES = 40;
 const MAX_RING_NODES_NARROW = 14;
-const MAX_MATRIX_NODES = 150;
 const MAX_WIDTH = 900;
 
-/** Maximum number of rows in the pair table. */
+/** The manager lists hidden nodes only up to this size; see NodeConnectivityResource. */
+const MAX_MATRIX_NODES = 150;
+
+/** Maximum number of pairs that are listed while no node is selected. */
 const MAX_ROWS = 150;
 
 const LEGEND = [
@@ -26,15 +28,12 @@ const LEGEND = [
 const legend = () => el("ul", { class: "legend", "aria-label": "Legend" },
   ...LEGEND.map(([kind, text]) => el("li", {}, el("span", { class: `swatch ${kind}` }), text)));
 
-async function fetchAllReports(nodes) {
-  const reports = new Map();
-  let next = "";
-  while (reports.size < MAX_MATRIX_NODES && next !== undefined && next !== null) {
-    const page = await get(`/v1/mesh/tunnels?limit=100${next === "" ? "" : `&after=${next}`}`);
-    page.items.forEach((item) => reports.set(item.node, new Map(item.tunnels.map(parseReport))));
-    next = page.next;
-  }
-  return reports;
+async function fetchAllReports() {
+  const items = await list("/v1/mesh/tunnels");
+  return {
+    reports: new Map(items.map((item) => [item.node, new Map(item.tunnels.map(parseReport))])),
+    hidden: new Map(items.map((item) => [item.node, new Set(item.hidden)])),
+  };
 }
 
 async function fetchNodeReports(node) {
@@ -46,11 +45,11 @@ async function fetchNodeReports(node) {
 /** Orders pairs by state, worst first. */
 const bySeverity = (a, b) => STATES.indexOf(b.state) - STATES.indexOf(a.state) || (b.newest ?? 0) - (a.newest ?? 0);
 
-function pairTable(pairs, nameOf) {
-  return table(count(pairs.length, "pair"), ["Pair", "Path", "Last handshake"],
+function pairTable(pairs, nameOf, includesIdle) {
+  return table(count(pairs.length, "pair") + (includesIdle ? "" : ". Idle pairs are not listed."), ["Pair", "Path", "Last handshake"],
     [...pairs].sort(bySeverity).map((pair) =>
       [`${pair.a.name} – ${pair.b.name}`, el("span", { class: `status ${pairClass(pair)}` }, pathLabel(pair, nameOf)), sortBy(pair.newest, handshakeLabel(pair))]),
-    "No node pairs. The mesh needs at least two active nodes.", { maxRows: MAX_ROWS });
+    includesIdle ? "No node pairs. A pair needs two active nodes that the access policy connects." : "This manager has no reports of active pairs.");
 }
 
 /** Mounts the view. graphOnly omits the tables and the node selector. */
@@ -68,9 +67,10 @@ export function mount(container, { graphOnly }) {
 
   function selectNode(node) {
     selectedId = node === null ? "" : node.id;
+    resetPagination();
     draw(true);
     if (data.nodes.length > MAX_MATRIX_NODES) {
-      load().then(() => draw(true));
+      load(data.nodes).then(() => draw(true));
     }
   }
 
@@ -79,8 +79,8 @@ export function mount(container, { graphOnly }) {
     const nodes = members.filter((member) => !member.device);
     nodes.sort((a, b) => isHubOrManager(b) - isHubOrManager(a) || byName(a, b));
     const node = nodes.find((candidate) => candidate.id === selectedId);
-    const reports = nodes.length <= MAX_MATRIX_NODES ? await fetchAllReports(nodes) : node === undefined ? new Map() : await fetchNodeReports(node);
-    data = { settings, nodes, reports };
+    const tunnels = nodes.length <= MAX_MATRIX_NODES ? await fetchAllReports() : { reports: node === undefined ? new Map() : await fetchNodeReports(node) };
+    data = { settings, nodes, ...tunnels };
   }
 
   function fillSelect(nodes) {
@@ -100,14 +100,13 @@ export function mount(container, { graphOnly }) {
       return;
     }
     drawnWidth = width;
-    const { settings, nodes, reports } = data;
+    const { settings, nodes, reports, hidden } = data;
     const selected = nodes.find((node) => node.id === selectedId) ?? null;
     selectedId = selected === null ? "" : selected.id;
-    fillSelect(nodes);
     const names = new Map(nodes.map((node) => [node.id, node.name]));
     const nameOf = (id) => names.get(id) ?? id;
     const hasAllPairs = nodes.length <= MAX_MATRIX_NODES;
-    const pairs = hasAllPairs ? allPairs(settings, nodes, reports) : selected === null ? [] : nodePairs(settings, selected, nodes, reports);
+    const pairs = hasAllPairs ? allPairs(settings, nodes, reports, hidden) : selected === null ? [] : nodePairs(settings, selected, nodes, reports);
     topology.replaceChildren(`Topology: ${settings.topology}. Pre-shared keys: ${settings.presharedKeys ? "on" : "off"}. Hubs: ${[...settings.hubs].sort((a, b) => byName({ name: a }, { name: b })).join(", ") || "none"}.`);
     const props = { nodes, pairs, selected, selectNode, nameOf, width };
     if (nodes.length <= (width < NARROW_WIDTH ? MAX_RING_NODES_NARROW : MAX_RING_NODES)) {
@@ -121,18 +120,19 @@ export function mount(container, { graphOnly }) {
     if (graphOnly) {
       return;
     }
+    fillSelect(nodes);
     const summary = nodes.map((node) => {
       const counts = hasAllPairs ? countByState(pairs.filter((pair) => pair.a === node || pair.b === node)) : null;
-      return [nodeLink(node.name, node.id), status(node.status),
+      return [() => nodeLink(node.name, node.id), () => status(node.status),
         ...(counts === null ? [String(node.peers ?? 0)] : STATES.map((state) => counts[state]).map(String)),
-        ...[node.traffic?.newestHandshakeSeconds, node.traffic?.oldestHandshakeSeconds].map((seconds) => sortBy(seconds, formatAge(seconds)))];
+        ...[node.traffic?.newestHandshakeSeconds, node.traffic?.oldestHandshakeSeconds].map((seconds) => () => sortBy(seconds, formatAge(seconds)))];
     });
     const fitsInTable = pairs.length <= MAX_ROWS && hasAllPairs;
     render(tables,
       selected === null && !fitsInTable ? null : el("section", { class: "stack" }, el("h2", {}, selected === null ? "Node pairs" : `Pairs for ${selected.name}`),
         pairTable(
           (selected === null ? pairs : pairs.filter((pair) => pair.a === selected || pair.b === selected))
-            .map((pair) => (selected !== null && pair.b === selected ? { ...pair, a: selected, b: otherEnd(pair, selected) } : pair)), nameOf)),
+            .map((pair) => (selected !== null && pair.b === selected ? { ...pair, a: selected, b: otherEnd(pair, selected) } : pair)), nameOf, hasAllPairs)),
       el("h2", {}, "Nodes"),
       table("Pairs per node, by path",
         ["Name", "Status", ...(hasAllPairs ? ["Idle", "Direct", "Through hub", "Relayed", "Unreachable"] : ["Sessions"]), "Newest handshake", "Oldest handshake"],

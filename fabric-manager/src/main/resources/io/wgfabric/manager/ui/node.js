@@ -4,14 +4,13 @@ import { auditTable, search } from "./audit.js";
 import { copyable, copyableList } from "./clipboard.js";
 import { count, el, formatAge, link, nodeLink, properties, relativeTime, render, status, tagList } from "./dom.js";
 import { actionButtons, describeRole, transfer } from "./nodes.js";
-import { pairClass, pathLabel } from "./pairs.js";
+import { isActive, pairClass, pathLabel } from "./pairs.js";
 import { routeTable } from "./routes.js";
 import { sortBy, table } from "./table.js";
 
 export const title = "Node";
 
 const MAX_HISTORY_ENTRIES = 10;
-const MAX_PEER_ROWS = 150;
 
 const hostPort = (address, port) => (address.includes(":") ? `[${address}]:${port}` : `${address}:${port}`);
 
@@ -30,7 +29,7 @@ const details = (node) => properties("Details", [
 
 const addresses = (node, dns) => properties("Addresses", [
   ...node.addresses.map((address) => [address.includes(":") ? "IPv6" : "IPv4", copyable(address)]),
-  ["DNS name", dns?.names.some((record) => record.node && record.name === node.name) && copyable(`${node.name}.${dns.domain}`)],
+  ["DNS name", dns && copyable(`${node.name}.${dns.domain}`)],
 ]);
 
 function endpoints({ endpoints: { addresses: hosts, mainPort, reflexive }, device, services, from }) {
@@ -58,7 +57,7 @@ function peerTable(pairs) {
       const pair = { state: path, via: [via ?? "a removed node"], transport: transport?.toUpperCase() };
       return [nodeLink(name, node), el("span", { class: `status ${pairClass(pair)}` }, pathLabel(pair, String)),
         sortBy(handshakeSeconds, handshakeSeconds === undefined ? "–" : `${formatAge(handshakeSeconds)} ago`), sortBy(mtu, String(mtu ?? "–"))];
-    }), "No active peers. Tunnels connect on demand.", { maxRows: MAX_PEER_ROWS });
+    }), "This manager has no reports of active peers. Tunnels connect on demand.");
 }
 
 const warnings = (node) => [node.filterError && `No packet filter: ${node.filterError}`, node.reconcileError && `Cannot apply its configuration: ${node.reconcileError}`,
@@ -89,7 +88,7 @@ export function mount(container, context) {
       const exists = node.status !== "removed";
       const hasAgent = exists && !node.device;
       const [history, dns, pairs] = await Promise.all([
-        search({ subject: node.id, limit: MAX_HISTORY_ENTRIES }), exists ? get("/v1/dns") : null, hasAgent ? list(`/v1/nodes/${node.id}/tunnels`) : []]);
+        search({ subject: node.id, limit: MAX_HISTORY_ENTRIES }), isActive(node) ? get("/v1/dns?custom-only=true") : null, hasAgent ? list(`/v1/nodes/${node.id}/tunnels`) : []]);
       context.setTitle(node.name, status(node.status), " ", node.cause, " · changed ", relativeTime(node.statusSince),
         ...(node.statusUntil ? [" · ends ", relativeTime(node.statusUntil)] : []));
       render(context.toolbar, exists && actionButtons(node, context));

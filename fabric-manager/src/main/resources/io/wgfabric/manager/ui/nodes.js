@@ -3,7 +3,7 @@ import { copyableList } from "./clipboard.js";
 import { confirmDialog, runAction } from "./dialog.js";
 import { button, checkbox, count, el, field, formatBytes, iconButton, input, nodeLink, relativeTime, render, roleLabel, splitList, status, tagList, twoLines } from "./dom.js";
 import { isHub } from "./pairs.js";
-import { sortBy, table } from "./table.js";
+import { resetPagination, sortBy, table } from "./table.js";
 import { addNode } from "./tokens.js";
 
 export const title = "Nodes";
@@ -75,13 +75,13 @@ export const transfer = ({ receivedBytes, sentBytes }) =>
 function row(node, context) {
   const traffic = node.device ?? node.traffic;
   return [
-    el("span", {}, nodeLink(node.name, node.id), tagList(node.tags)),
-    twoLines(el("span", {}, status(node.status), " ", node.rotation && status("rotating")), node.status === "online" ? null : node.cause),
-    twoLines(describeRole(node), node.version),
-    copyableList(node.addresses),
-    relativeTime(node.lastSeen),
-    traffic ? transfer(traffic) : "–",
-    actionButtons(node, context, { compact: true }),
+    () => el("span", {}, nodeLink(node.name, node.id), tagList(node.tags)),
+    () => twoLines(el("span", {}, status(node.status), " ", node.rotation && status("rotating")), node.status === "online" ? null : node.cause),
+    () => twoLines(describeRole(node), node.version),
+    () => copyableList(node.addresses),
+    () => relativeTime(node.lastSeen),
+    () => (traffic ? transfer(traffic) : "–"),
+    () => actionButtons(node, context, { compact: true }),
   ];
 }
 
@@ -94,27 +94,28 @@ export function mount(container, context) {
     const query = filter.value.trim().toLowerCase();
     const matches = nodes.filter((node) =>
       [node.name, node.status, roleLabel(node), node.id, ...node.addresses, ...node.tags].some((text) => text.toLowerCase().includes(query)));
-    const fingerprint = JSON.stringify([matches, nodes.length]);
-    if (fingerprint !== lastFingerprint) {
-      lastFingerprint = fingerprint;
-      render(rows, table(`${matches.length} of ${count(nodes.length, "node")}`,
-        ["Name", "Status", "Role", "Addresses", "Last seen", "Transfer", "Actions"],
-        matches.map((node) => row(node, context)),
-        nodes.length === 0 ? "No nodes yet. Create a join token to add one." : "No nodes match your search."));
-    }
+    render(rows, table(`${matches.length} of ${count(nodes.length, "node")}`,
+      ["Name", "Status", "Role", "Addresses", "Last seen", "Transfer", "Actions"],
+      matches.map((node) => row(node, context)),
+      nodes.length === 0 ? "No nodes yet. Create a join token to add one." : "No nodes match your search."));
   };
   if (context.canWrite) {
     context.toolbar.append(button("Add node", "machine", () => addNode(context), "main"));
   }
   filter.addEventListener("input", () => {
     context.setParams(filter.value === "" ? {} : { find: filter.value });
+    resetPagination();
     draw();
   });
   container.append(el("div", { role: "search" }, filter), rows);
   return {
     async update() {
       nodes = (await list("/v1/nodes")).sort(byName);
-      draw();
+      const fingerprint = JSON.stringify(nodes);
+      if (fingerprint !== lastFingerprint) {
+        lastFingerprint = fingerprint;
+        draw();
+      }
     },
   };
 }

@@ -4,14 +4,16 @@ import { formatAge } from "./dom.js";
 /** The states, from best to worst. */
 export const STATES = ["idle", "direct", "hub", "relayed", "unreachable"];
 
-const isActive = (node) => !["pending", "quarantined", "removed"].includes(node.status) && node.backend !== "none";
+export const isActive = (node) => !["pending", "quarantined", "removed"].includes(node.status);
+
+const runsWireGuard = (node) => isActive(node) && node.backend !== "none";
 
 export const isHub = (node) => node.hub && node.backend !== "none";
 
 export const isHubOrManager = (node) => node.hub || node.role === "mgmt";
 
 const hasTunnel = (policy, a, b) =>
-  isActive(a) && isActive(b) && (policy.topology === "mesh" || isHubOrManager(a) || isHubOrManager(b));
+  runsWireGuard(a) && runsWireGuard(b) && (policy.topology === "mesh" || isHubOrManager(a) || isHubOrManager(b));
 
 /** Parses "NODE SECONDS", "NODE udp RELAY", "NODE tls RELAY", "NODE via HUB" or "NODE -". Skips NAME=VALUE fields. */
 export function parseReport(text) {
@@ -40,16 +42,17 @@ function merge(a, b, reports) {
 /**
  * Returns every pair that should have a tunnel.
  * @param reports pair reports, keyed by the reporting node's ID and then by its peer's ID
+ * @param hidden for each node's ID, the set of node IDs that the access policy hides from it
  */
-export function allPairs(policy, nodes, reports) {
+export function allPairs(policy, nodes, reports, hidden) {
   return nodes.flatMap((a, index) => nodes.slice(index + 1)
-    .filter((b) => hasTunnel(policy, a, b))
+    .filter((b) => hasTunnel(policy, a, b) && !hidden.get(a.id)?.has(b.id))
     .map((b) => merge(a, b, reports)));
 }
 
-/** Returns the pairs that include the given node. */
+/** Returns the pairs that a node reports. Its other pairs are either idle or hidden by the access policy. */
 export function nodePairs(policy, node, nodes, reports) {
-  return nodes.filter((other) => other !== node && hasTunnel(policy, node, other)).map((other) => merge(node, other, reports));
+  return nodes.filter((other) => reports.get(node.id)?.has(other.id) && hasTunnel(policy, node, other)).map((other) => merge(node, other, reports));
 }
 
 export const otherEnd = (pair, node) => (pair.a === node ? pair.b : pair.a);

@@ -92,7 +92,7 @@ export function mount(container, context) {
       render(rows, table(`${count(tokens.length, "token")}. Token secrets are not shown.`,
         ["ID", "State", "Role", "Used", "Expires", "Tags", "Nodes", "Actions"],
         tokens.map((token) => [
-          copyable(token.id), status(token.state),
+          () => copyable(token.id), status(token.state),
           roleLabel(token) + (token.name ? ` named ${token.name}` : "") + (token.ephemeral ? ", ephemeral" : "") + (token.needsApproval ? ", requires approval" : ""),
           `${token.used} of ${token.uses === 0 ? "unlimited" : token.uses}`,
           relativeTime(token.expires), [...token.tags].join(", "), String(token.nodes.length),

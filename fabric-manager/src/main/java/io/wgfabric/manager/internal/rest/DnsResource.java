@@ -5,7 +5,6 @@ import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.DnsSettings;
 import io.wgfabric.api.internal.state.FabricStateView;
-import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.DnsName;
 import io.wgfabric.api.net.DnsRecord;
 import io.wgfabric.api.net.DnsUpstream;
@@ -30,14 +29,15 @@ final class DnsResource {
     }
 
     void list(RestExchange exchange) {
-        support.respondToRead(exchange, read -> toResponse(read.view(), read.staleFlag()));
+        boolean customOnly = exchange.booleanParam("custom-only");
+        support.respondToRead(exchange, read -> toResponse(read.view(), customOnly, read.staleFlag()));
     }
 
-    private static DnsResponse toResponse(FabricStateView view, @Nullable Boolean stale) {
+    private static DnsResponse toResponse(FabricStateView view, boolean customOnly, @Nullable Boolean stale) {
         DnsSettings dns = view.cluster().map(Cluster::dns).orElse(DnsSettings.DEFAULT);
         List<DnsNameInfo> names = new ArrayList<>();
         view.nodes().stream()
-                .filter(Node::isActive)
+                .filter(node -> !customOnly && node.isActive())
                 .forEach(node -> node.usableAddresses().stream()
                         .map(address -> new DnsRecord(node.name(), address.toString()))
                         .forEach(record -> names.add(row(record, true))));
@@ -73,6 +73,6 @@ final class DnsResource {
     }
 
     private void submit(RestExchange exchange, Command command) {
-        support.respondToCommand(exchange, command, 200, view -> toResponse(view, null));
+        support.respondToCommand(exchange, command, 200, view -> toResponse(view, false, null));
     }
 }

@@ -23,6 +23,9 @@ final class NodeConnectivityResource {
     /** Maximum number of nodes per page. In a mesh of 1,500 nodes, a full page is 4 MB. */
     static final int MAX_NODES = 100;
 
+    /** The largest mesh whose hidden pairs are listed, because their number is quadratic. The web UI draws no more. */
+    private static final int MAX_MATRIX_NODES = 150;
+
     /** Limits the probe results per node, because each is broadcast to all managers. */
     private static final double RESULTS_PER_SECOND = 10;
 
@@ -51,10 +54,22 @@ final class NodeConnectivityResource {
     void listForMesh(RestExchange exchange) {
         support.respondToRead(exchange, read -> {
             FabricStateView view = read.view();
-            Function<Node, NodeTunnelReports> row = node -> new NodeTunnelReports(node.id(), activePairs(view, node));
-            Stream<Node> nodes = view.nodes().stream();
-            return exchange.page(MAX_NODES, read, nodes, node -> node.id().text(), row);
+            List<Node> nodes = view.nodes().stream().filter(node -> !node.isDevice()).toList();
+            Function<Node, NodeTunnelReports> row = node -> new NodeTunnelReports(
+                    node.id(),
+                    activePairs(view, node),
+                    nodes.size() > MAX_MATRIX_NODES ? null : hiddenFrom(view, node, nodes));
+            return exchange.page(
+                    MAX_NODES, read, nodes.stream(), node -> node.id().text(), row);
         });
+    }
+
+    private List<NodeId> hiddenFrom(FabricStateView view, Node node, List<Node> nodes) {
+        return nodes.stream()
+                .filter(other -> node.isActive() && other.isActive())
+                .map(Node::id)
+                .filter(other -> !other.equals(node.id()) && !context.netmaps().areConnected(view, node.id(), other))
+                .toList();
     }
 
     void probe(RestExchange exchange) {

@@ -406,7 +406,8 @@ final class RestRouteTable {
                 route(GET, "/v1/mesh/tunnels", pairs::listForMesh, VIEWER, MANAGER)
                         .named(ApiTag.MESH, "listTunnelReports")
                         .describedAs(
-                                "Lists each node's tunnels that are not idle, in compact form, ordered by node ID.")
+                                "Lists each node's tunnels that are not idle, in compact form, ordered by node ID."
+                                        + " Devices are omitted.")
                         .returnsPage(ApiResponses.NodeTunnelReports.class, NodeConnectivityResource.MAX_NODES),
                 route(PUT, "/v1/mesh", mesh::update, ADMIN)
                         .named(ApiTag.MESH, "setMeshSettings")
@@ -461,6 +462,7 @@ final class RestRouteTable {
                 route(GET, "/v1/dns", dns::list, VIEWER, MANAGER)
                         .named(ApiTag.DNS, "getDnsSettings")
                         .describedAs("Returns the cluster's DNS domain and records.")
+                        .query("custom-only", boolean.class, "Omit the records for the names of nodes.")
                         .returns(DnsResponse.class),
                 route(POST, "/v1/dns/records", dns::add, OPERATOR, MANAGER)
                         .named(ApiTag.DNS, "addDnsRecord")

@@ -167,6 +167,20 @@ class ScopedNetmapTest extends ManagerTestBase {
     }
 
     @Test
+    void tunnelReportsListHiddenNodes() throws Exception {
+        setPolicy("tag:web", "tag:db");
+        NodeId left = manager.join("left").id();
+        NodeId right = manager.join("right").id();
+
+        Set<String> pairs = new TreeSet<>();
+        for (var item : get("/v1/mesh/tunnels").path("items")) {
+            item.path("hidden").forEach(other -> pairs.add(item.path("node").asString() + " " + other.asString()));
+        }
+
+        assertEquals(Set.of(left + " " + right, right + " " + left), pairs);
+    }
+
+    @Test
     void guestLearnsNothingAboutAHiddenNode() throws Exception {
         setPolicy("tag:guest", "tag:guest");
         NodeId secret = manager.join("payroll").id();

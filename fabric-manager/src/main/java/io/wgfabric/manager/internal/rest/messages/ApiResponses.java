@@ -44,8 +44,10 @@ public final class ApiResponses {
      *
      * @param node the ID of the reporting node
      * @param tunnels one report for each peer
+     * @param hidden the nodes that the access policy hides from this node; absent if there are more than 150 nodes.
+     *     Devices are neither listed nor counted
      */
-    public record NodeTunnelReports(NodeId node, List<TunnelStatus> tunnels) {}
+    public record NodeTunnelReports(NodeId node, List<TunnelStatus> tunnels, @Nullable List<NodeId> hidden) {}
 
     /**
      * The history of the access policy.
