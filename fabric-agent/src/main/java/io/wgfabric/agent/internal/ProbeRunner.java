@@ -2,8 +2,8 @@ package io.wgfabric.agent.internal;
 
 import io.wgfabric.agent.internal.heartbeat.StatusReporter;
 import io.wgfabric.agent.internal.host.HostNetwork;
+import io.wgfabric.agent.internal.host.PingProber;
 import io.wgfabric.agent.internal.netmap.NetmapReceiver;
-import io.wgfabric.agent.internal.paths.PingProber;
 import io.wgfabric.agent.internal.reconcile.ReconcileLoop;
 import io.wgfabric.agent.internal.system.DaemonThreads;
 import io.wgfabric.api.common.NodeId;

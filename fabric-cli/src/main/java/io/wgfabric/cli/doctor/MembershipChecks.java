@@ -2,9 +2,9 @@ package io.wgfabric.cli.doctor;
 
 import static io.wgfabric.cli.doctor.DiagnosticResult.failed;
 
+import io.wgfabric.agent.internal.host.PingProber;
 import io.wgfabric.agent.internal.local.AgentApiClient;
 import io.wgfabric.agent.internal.local.LocalNodeStatus;
-import io.wgfabric.agent.internal.paths.PingProber;
 import io.wgfabric.api.ApiProblemType;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;

@@ -1,6 +1,6 @@
 package io.wgfabric.cli.doctor;
 
-import io.wgfabric.agent.internal.paths.PingProber;
+import io.wgfabric.agent.internal.host.PingProber;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;

@@ -52,6 +52,10 @@ public record Timing(
     /** The longest time for which a manager defers a netmap update to an idle node. */
     public static final Duration MAX_UPDATE_DELAY = Duration.ofSeconds(10);
 
+    /** The number of nodes from which idle ones are probed less often, and all report less often to a second manager. */
+    public static final int LARGE_CLUSTER = 500;
+
+    private static final int SPARSE_FACTOR = 3;
     private static final int NODES_PER_SECOND_OF_SLACK = 250;
     private static final int MAX_SLACK_SECONDS = 8;
 
@@ -152,9 +156,29 @@ public record Timing(
         return heartbeatInterval.multipliedBy(millis / heartbeatInterval.toMillis());
     }
 
-    /** Returns the silence after which even an idle node whose manager has failed is offline. */
+    /** Returns the silence after which even an idle node whose manager has failed is offline, in a small cluster. */
     public Duration maxOfflineAfter() {
         return offlineAfter.plus(idleProbeInterval);
+    }
+
+    /** Returns how often a manager probes an idle node in a large cluster. */
+    public Duration sparseProbeInterval() {
+        return Duration.ofMillis(idleProbeInterval.toMillis() * SPARSE_FACTOR);
+    }
+
+    /** Returns the longest heartbeat interval of such a node. */
+    public Duration sparseHeartbeatInterval() {
+        return Duration.ofMillis(idleHeartbeatInterval.toMillis() * SPARSE_FACTOR);
+    }
+
+    /** Returns the {@link #maxOfflineAfter} of such a node, which also spans two probe intervals. */
+    public Duration sparseOfflineAfter() {
+        return maxOfflineAfter().plus(Duration.ofMillis(2 * (SPARSE_FACTOR - 1) * idleProbeInterval.toMillis()));
+    }
+
+    /** Returns the silence after which any node of a cluster is offline, unless the managers are overloaded. */
+    public Duration longestDeadline(int clusterSize) {
+        return slack(clusterSize).plus(clusterSize < LARGE_CLUSTER ? maxOfflineAfter() : sparseOfflineAfter());
     }
 
     /** Returns how long a manager keeps probing a node after a heartbeat. It allows for one late heartbeat. */

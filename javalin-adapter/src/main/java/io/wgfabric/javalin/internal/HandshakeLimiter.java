@@ -5,13 +5,17 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
+import java.nio.channels.SelectableChannel;
+import java.nio.channels.SocketChannel;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
@@ -19,8 +23,12 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
 import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.io.SelectorManager;
 import org.eclipse.jetty.io.ssl.SslConnection;
+import org.eclipse.jetty.server.ConnectionFactory;
 import org.eclipse.jetty.server.Connector;
+import org.eclipse.jetty.server.Server;
+import org.eclipse.jetty.server.ServerConnector;
 import org.eclipse.jetty.server.SslConnectionFactory;
 import org.eclipse.jetty.util.BufferUtil;
 import org.eclipse.jetty.util.Callback;
@@ -53,6 +61,10 @@ final class HandshakeLimiter {
     /** Fits a ClientHello with a post-quantum key share. TLS reads the rest of a longer one itself. */
     private static final int HELLO_BYTES = 4 << 10;
 
+    /** How long refused connections are collected. Most ClientHellos arrive meanwhile, and then cause no reset. */
+    private static final Duration HELLO_DELAY = Duration.ofMillis(100);
+
+    private static final int MAX_REFUSED = 512;
     private static final int MAX_OPERATOR_ADDRESSES = 256;
 
     private final Consumer<Boolean> onOverload;
@@ -61,6 +73,7 @@ final class HandshakeLimiter {
     // Guarded by this.
     private final HandshakeQueue<QueuedConnection> queue;
     private final Set<String> operatorAddresses = new LinkedHashSet<>();
+    private final List<SocketChannel> refused = new ArrayList<>();
     private int freeTurns;
 
     /** @param onOverload called while handshakes are delayed, with whether any has been shed */
@@ -92,6 +105,73 @@ final class HandshakeLimiter {
                 return new QueuedConnection(connector, ssl, endPoint, engine);
             }
         };
+    }
+
+    /** Returns a connector that sheds a connection before Jetty sets it up, if its turn would not come anyway. */
+    ServerConnector connector(Server server, ConnectionFactory... protocols) {
+        return new ServerConnector(server, protocols) {
+            @Override
+            protected SelectorManager newSelectorManager(Executor executor, Scheduler scheduler, int selectors) {
+                return new ServerConnectorManager(executor, scheduler, selectors) {
+                    @Override
+                    public void accept(SelectableChannel channel) {
+                        SocketChannel client = (SocketChannel) channel;
+                        if (admits(
+                                client.socket().getInetAddress(),
+                                client.socket().getLocalAddress())) {
+                            super.accept(channel);
+                        } else {
+                            refuse(client, scheduler);
+                        }
+                    }
+
+                    @Override
+                    protected void doStop() throws Exception {
+                        super.doStop();
+                        shedRefused();
+                    }
+                };
+            }
+        };
+    }
+
+    private synchronized boolean admits(InetAddress remote, InetAddress local) {
+        String address = ClientIpNormalizer.normalize(remote.getHostAddress());
+        return queue.admits(address, remote.equals(local) || operatorAddresses.contains(address));
+    }
+
+    private void refuse(SocketChannel client, Scheduler scheduler) {
+        int count;
+        synchronized (this) {
+            refused.add(client);
+            count = refused.size();
+        }
+        if (count == 1) {
+            scheduler.schedule(this::shedRefused, HELLO_DELAY);
+        } else if (count >= MAX_REFUSED) {
+            shedRefused();
+        }
+    }
+
+    private void shedRefused() {
+        List<SocketChannel> clients;
+        synchronized (this) {
+            clients = List.copyOf(refused);
+            refused.clear();
+        }
+        ByteBuffer hello = ByteBuffer.allocate(HELLO_BYTES);
+        for (SocketChannel client : clients) {
+            try (client) {
+                client.read(hello.clear());
+                client.write(ByteBuffer.wrap(OVERLOAD_ALERT));
+                count(Outcome.SHED).increment();
+            } catch (IOException e) {
+                count(Outcome.ABANDONED).increment();
+            }
+        }
+        if (!clients.isEmpty()) {
+            onOverload.accept(true);
+        }
     }
 
     private synchronized void enqueue(QueuedConnection connection, InetAddress remote, InetAddress local) {

@@ -23,6 +23,9 @@ final class HandshakeQueue<T> {
     /** Shorter than the 8 s for which an agent waits, so that it learns of the overload and backs off. */
     static final Duration MAX_WAIT = Duration.ofSeconds(6);
 
+    /** About what a small machine serves in a second, so that only a lasting overload reaches it. */
+    private static final int LONG_QUEUE = 256;
+
     private record Source(String address, boolean isPreferred) {}
 
     private record Arrival(Source source, long time) {}
@@ -51,6 +54,17 @@ final class HandshakeQueue<T> {
         }
         bySource.computeIfAbsent(source, key -> new ArrayDeque<>()).addLast(handshake);
         arrivals.put(handshake, new Arrival(source, now));
+    }
+
+    /**
+     * Returns whether another handshake is worth setting up. A long queue still admits the first one of an address, unless
+     * as many addresses are waiting, so that a flood from a few cannot lock out the others.
+     */
+    boolean admits(String address, boolean isPreferred) {
+        int limit = Math.min(capacity, LONG_QUEUE);
+        return isPreferred
+                || arrivals.size() < limit
+                || (bySource.size() < limit && !bySource.containsKey(new Source(address, false)));
     }
 
     /** Removes the handshake whose turn it is. Returns null if none waits. */

@@ -172,7 +172,7 @@ public final class RestServer implements AutoCloseable {
         HttpConfiguration http = new HttpConfiguration(baseConfig);
         // Disable the SNI host check, because nodes are identified by node identity and not by host name.
         http.addCustomizer(new SecureRequestCustomizer(false));
-        ServerConnector connector = new ServerConnector(server, protocols(ssl, http, guard.handshakes()));
+        ServerConnector connector = guard.handshakes().connector(server, protocols(ssl, http, guard.handshakes()));
         connector.setAcceptQueueSize(ACCEPT_QUEUE_SIZE);
         connector.setHost(address.getHostString());
         connector.setPort(address.getPort());

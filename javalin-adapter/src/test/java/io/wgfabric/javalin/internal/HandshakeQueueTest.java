@@ -1,6 +1,8 @@
 package io.wgfabric.javalin.internal;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
 import java.util.Objects;
@@ -46,5 +48,16 @@ class HandshakeQueueTest {
                 List.of("b1", "b2"),
                 queue.removeExcess(HandshakeQueue.MAX_WAIT.plusSeconds(2).toNanos()));
         assertEquals("c3 c2 b3 c1", drain());
+    }
+
+    @Test
+    void fullQueueAdmitsOnlyFurtherSources() {
+        add("a1", "a2", "a3", "a4", "a5", "a6");
+        assertFalse(queue.admits("a", false));
+        assertTrue(queue.admits("b", false));
+
+        add("b1", "c1", "d1", "e1", "f1");
+        assertFalse(queue.admits("g", false));
+        assertTrue(queue.admits("G", true));
     }
 }

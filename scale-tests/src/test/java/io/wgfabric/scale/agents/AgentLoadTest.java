@@ -41,10 +41,11 @@ import tools.jackson.databind.JsonNode;
  *
  * <ul>
  *   <li>{@code -Dfabric.agents=2000}: number of agents
- *   <li>{@code -Dfabric.groups=1}: with more than one, a policy connects only the agents of the same group
+ *   <li>{@code -Dfabric.groups=1}: with more than one, a policy connects only the agents of the same group. The groups join
+ *       one after another, and their size must divide 1,000
  *   <li>{@code -Dfabric.joining=16}: number of concurrent joins
  *   <li>{@code -Dfabric.changes=30}: number of netmap changes
- *   <li>{@code -Dfabric.idle.seconds=100}: length of the idle phase; the default is the idle heartbeat interval
+ *   <li>{@code -Dfabric.idle.seconds=300}: length of the idle phase; the default is the longest heartbeat interval
  * </ul>
  */
 @Tag("agents")
@@ -80,7 +81,9 @@ final class AgentLoadTest {
     @Test
     void agentsJoinAndReceiveUpdatesAcrossManagerCrashes() throws IOException {
         List<String> tokens = createGroups();
+        double handshakesBefore = handshakes(cluster.managers());
         join(tokens);
+        finishPhase("joins", handshakesBefore);
         publishChanges(tokens.get(0));
         measureIdle();
         measureOperatorRequests();
@@ -112,28 +115,28 @@ final class AgentLoadTest {
 
     private void join(List<String> tokens) throws IOException {
         long start = System.nanoTime();
-        double handshakesBefore = handshakes(cluster.managers());
         for (int joined = 0; joined < agentCount; joined += SimulatedAgentFleet.AGENTS_PER_PROCESS) {
             int count = Math.min(SimulatedAgentFleet.AGENTS_PER_PROCESS, agentCount - joined);
             double cpuBefore = cpuMillis(managerProcesses());
-            fleet.join(count, tokens, Integer.getInteger("fabric.joining", 16));
+            int firstGroup = joined * groupCount / agentCount;
+            int endGroup = Math.max(firstGroup + 1, (joined + count) * groupCount / agentCount);
+            fleet.join(count, tokens.subList(firstGroup, endGroup), Integer.getInteger("fabric.joining", 16));
             record(
                     "all managers",
                     "CPU time per join up to agent " + (joined + count),
                     (cpuMillis(managerProcesses()) - cpuBefore) / count,
                     "ms");
         }
-        var unused = fleet.measurePropagation("change after the joins", 1, fleet::changeAllNetmaps);
+        var unused = fleet.measurePropagation("change after the joins", agentCount, fleet::changeAllNetmaps);
         headline("time until all agents have joined and receive updates", Durations.since(start));
         record("load generator", "CPU time per join", cpuMillis(fleet.processes()) / agentCount, "ms");
-        finishPhase("joins", handshakesBefore);
     }
 
     private void publishChanges(String token) {
         double cpuBefore = cpuMillis(managerProcesses());
         int changes = Integer.getInteger("fabric.changes", 30);
         for (int i = 0; i < changes; i++) {
-            var unused = fleet.measurePropagation("change", 1, fleet::changeAllNetmaps);
+            var unused = fleet.measurePropagation("change", agentCount, fleet::changeAllNetmaps);
         }
         record(
                 "all managers",
@@ -151,23 +154,23 @@ final class AgentLoadTest {
                         .id())
                 .toList();
         // This change also delivers the joins, which idle agents would get later.
-        var unused = fleet.measurePropagation("change", 1, fleet::changeAllNetmaps);
+        var unused = fleet.measurePropagation("change", agentCount, fleet::changeAllNetmaps);
         List<Duration> removals = extraNodes.stream()
                 .map(node -> fleet.measurePropagation(
                         "removal",
-                        groupCount,
+                        agentCount / groupCount,
                         () -> admin.call("DELETE", "/v1/nodes/" + node + "?keep-token=true", null, Void.class)))
                 .toList();
         headline("longest time until a removal reached an agent", Collections.max(removals));
     }
 
     private void measureIdle() throws IOException {
-        Await.sleep(REPORTING_TIME);
+        Await.sleep(REPORTING_TIME.plus(Timing.DEFAULT.reportSpread(agentCount)));
         long streamsBefore = fleet.count(Counter.STREAMS_OPENED);
         double generatorBefore = cpuMillis(fleet.processes());
         List<ResourceUsage> before = ResourceUsage.of(managerProcesses());
         Duration elapsed = Duration.ofSeconds(Long.getLong(
-                "fabric.idle.seconds", Timing.DEFAULT.idleHeartbeatInterval().toSeconds()));
+                "fabric.idle.seconds", Timing.DEFAULT.sparseHeartbeatInterval().toSeconds()));
         System.out.println("Measuring the idle cluster for " + elapsed.toSeconds() + " s");
         Await.sleep(elapsed);
         List<ResourceUsage> after = ResourceUsage.of(managerProcesses());
@@ -189,6 +192,14 @@ final class AgentLoadTest {
     }
 
     private void measureOperatorRequests() {
+        List<String> addresses = cluster.runCliJson("node", "list").findValues("addresses").stream()
+                .flatMap(JsonNode::valueStream)
+                .map(JsonNode::asString)
+                .toList();
+        checks.add(() -> assertTrue(addresses.size() >= agentCount, "every agent has an address"));
+        requireZero(
+                "duplicate addresses",
+                addresses.size() - addresses.stream().distinct().count());
         for (String command : List.of("status", "node list")) {
             Duration elapsed = Durations.measure(() -> cluster.manager().runCli((Object[]) command.split(" ", -1)));
             record("operator", "fabric " + command, (double) elapsed.toMillis(), "ms");
@@ -202,7 +213,7 @@ final class AgentLoadTest {
         double handshakesBefore = handshakes(cluster.managers().stream()
                 .filter(manager -> !victims.contains(manager))
                 .toList());
-        Duration recovery = fleet.measurePropagation(phase, 1, () -> {
+        Duration recovery = fleet.measurePropagation(phase, agentCount, () -> {
             victims.forEach(manager -> manager.local().process().destroyForcibly());
             for (NodeDriver manager : victims) {
                 manager.local().process().onExit().join();
@@ -213,13 +224,13 @@ final class AgentLoadTest {
         });
         headline(phase + ": time until all agents are up to date", recovery);
         cluster.managers().forEach(NodeDriver::awaitReady);
+
         finishPhase(phase, handshakesBefore);
     }
 
-    /** Includes the connections that agents open to their second manager soon after they have reached the first. */
+    /** Leaves room for one more handshake, with which an agent connects to its second manager within minutes. */
     private void finishPhase(String phase, double handshakesBefore) {
         awaitOnline(phase);
-        Await.sleep(REPORTING_TIME);
         double perAgent = (handshakes(cluster.managers()) - handshakesBefore) / agentCount;
         record(phase, "TLS handshakes started per agent", perAgent, "");
         for (Counter counter : Counter.values()) {
@@ -231,12 +242,12 @@ final class AgentLoadTest {
         }
         assertTrue(perAgent > 0, "the managers should count handshakes");
         checks.add(() -> assertTrue(
-                perAgent <= MAX_HANDSHAKES_PER_AGENT,
+                perAgent + 1 <= MAX_HANDSHAKES_PER_AGENT,
                 phase + ": retry storm with " + perAgent + " handshakes per agent"));
     }
 
     private void awaitOnline(String phase) {
-        Await.until("all agents to be online", () -> {
+        Await.until("all agents to be online", Timing.DEFAULT.sparseHeartbeatInterval(), () -> {
             Await.sleep(Timing.GOSSIP_INTERVAL);
             return fleet.clusterStatus().path("nodes").path("online").asInt()
                     == agentCount + cluster.managers().size();

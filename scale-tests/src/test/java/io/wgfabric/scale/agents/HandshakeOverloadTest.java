@@ -29,7 +29,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Compares how many TLS handshakes a manager completes at its peak, and while five times as many clients arrive. The manager
- * and the clients each have a CPU of their own, so that the clients' work does not count against the manager.
+ * and the clients each have a CPU of their own, so that the clients' work does not count against the manager. The manager
+ * may use only half of its CPU, because a handshake costs a client about as much, and the clients could not overload it.
  */
 @Tag("agents")
 final class HandshakeOverloadTest {
@@ -42,7 +43,7 @@ final class HandshakeOverloadTest {
     private final ExecutorService threads = Executors.newCachedThreadPool();
 
     @Test
-    void keepsItsNodesUnderOverload() throws Exception {
+    void keepsItsThroughputAndItsNodesUnderOverload() throws Exception {
         TlsContexts.restrictToP256();
         NativeCryptoInstaller.install();
         try (ClusterDriver cluster = ClusterDriver.of(1, 0)
@@ -58,12 +59,21 @@ final class HandshakeOverloadTest {
                     false);
             InetSocketAddress server =
                     Endpoint.parse(cluster.manager().apiAddress()).toSocketAddress();
-            setCpus(ResourceUsage.managerProcesses(cluster).get(0), "0");
+            ProcessHandle manager = ResourceUsage.managerProcesses(cluster).get(0);
+            setCpus(manager, "0");
             setCpus(ProcessHandle.current(), "1");
 
-            // The first phase also warms up both sides.
-            double peak = Math.max(measurePeak(node.tls(), server), measurePeak(node.tls(), server));
-            double overloaded = measureAtRate(node.tls(), server, OVERLOAD_FACTOR * peak);
+            // Warm up both sides.
+            var unused = measurePeak(node.tls(), server);
+            double peak;
+            double overloaded;
+            var quota = new CpuQuota(manager);
+            try (quota) {
+                peak = measurePeak(node.tls(), server);
+                overloaded = measureAtRate(node.tls(), server, OVERLOAD_FACTOR * peak);
+                // The manager is faster by now, which must not flatter the result.
+                peak = Math.max(peak, measurePeak(node.tls(), server));
+            }
 
             System.out.printf(
                     "Handshakes per second: %.0f at the peak, %.0f under overload (target: %.0f)%n",
@@ -72,7 +82,7 @@ final class HandshakeOverloadTest {
             assertEquals(
                     AGENTS + 1,
                     fleet.clusterStatus().path("nodes").path("online").asInt());
-            assertTrue(overloaded > 0, "the manager should still admit clients");
+            assertTrue(overloaded >= 0.8 * peak, "the throughput has collapsed");
         } finally {
             setCpus(ProcessHandle.current(), "0-1023");
             threads.shutdownNow();

@@ -8,6 +8,7 @@ import java.net.Proxy;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.concurrent.ThreadLocalRandom;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLEngineResult;
@@ -34,6 +35,9 @@ final class PreparedHandshake {
         try (Socket socket = new Socket(Proxy.NO_PROXY)) {
             socket.setTcpNoDelay(true);
             socket.setSoTimeout(TIMEOUT_MILLIS);
+            // A manager would prefer connections from its own address.
+            ThreadLocalRandom random = ThreadLocalRandom.current();
+            socket.bind(new InetSocketAddress("127.1." + random.nextInt(256) + "." + random.nextInt(256), 0));
             socket.connect(server, TIMEOUT_MILLIS);
             socket.getOutputStream().write(hello);
             var input = new DataInputStream(socket.getInputStream());

@@ -20,6 +20,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +45,10 @@ final class SimulatedAgent implements NetmapStreamClient.Listener {
 
     private static final ExecutorService HEARTBEAT_THREADS = Executors.newCachedThreadPool();
 
+    /** The resolution of the timers, so that those of many agents fire together. */
+    private static final int TIMER_MILLIS = 200;
+
+    private final ReentrantLock lock = new ReentrantLock();
     private final SimulatedNodeCredentials node;
     private final Consumer<Counter> counter;
     private final NetmapStreamClient watch;
@@ -80,18 +86,41 @@ final class SimulatedAgent implements NetmapStreamClient.Listener {
         return next.arrival();
     }
 
-    private synchronized void runPeriodically() {
-        if (!suppressor.trySkip(watch.currentStream(), node.client().clusterSize(), this::heartbeat)) {
-            sendHeartbeat();
+    /** Most heartbeats are skipped. They are decided on the timer's thread, because waking another costs much more. */
+    private void runPeriodically() {
+        boolean isSkipped = false;
+        if (lock.tryLock()) {
+            try {
+                isSkipped =
+                        suppressor.trySkip(watch.currentStream(), node.client().clusterSize(), this::heartbeat);
+            } finally {
+                lock.unlock();
+            }
         }
-        CompletableFuture.delayedExecutor(
-                        watch.timing().heartbeatInterval().toMillis(), TimeUnit.MILLISECONDS, HEARTBEAT_THREADS)
+        if (isSkipped) {
+            scheduleNext();
+        } else {
+            HEARTBEAT_THREADS.execute(() -> {
+                sendIf(() -> true);
+                scheduleNext();
+            });
+        }
+    }
+
+    private void scheduleNext() {
+        long delayMillis = watch.timing().heartbeatInterval().toMillis() - System.currentTimeMillis() % TIMER_MILLIS;
+        CompletableFuture.delayedExecutor(delayMillis, TimeUnit.MILLISECONDS, Runnable::run)
                 .execute(this::runPeriodically);
     }
 
-    private synchronized void onStreamOpened() {
-        if (sender.isDueOnNewStream()) {
-            sendHeartbeat();
+    private void sendIf(BooleanSupplier isDue) {
+        lock.lock();
+        try {
+            if (isDue.getAsBoolean()) {
+                sendHeartbeat();
+            }
+        } finally {
+            lock.unlock();
         }
     }
 
@@ -124,7 +153,7 @@ final class SimulatedAgent implements NetmapStreamClient.Listener {
     public void onOpen() {
         counter.accept(Counter.STREAMS_OPENED);
         firstStream.complete(System.nanoTime());
-        HEARTBEAT_THREADS.execute(this::onStreamOpened);
+        HEARTBEAT_THREADS.execute(() -> sendIf(sender::isDueOnNewStream));
     }
 
     @Override

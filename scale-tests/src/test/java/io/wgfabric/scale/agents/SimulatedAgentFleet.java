@@ -31,7 +31,8 @@ import tools.jackson.databind.JsonNode;
 final class SimulatedAgentFleet implements AutoCloseable {
     static final int AGENTS_PER_PROCESS = 1_000;
 
-    private static final Duration PROPAGATION_TIMEOUT = Duration.ofMinutes(5);
+    /** The deadline for every 2,000 agents, which all share this machine with the managers. */
+    private static final Duration PROPAGATION_TIMEOUT = Duration.ofMinutes(2);
 
     /** The system properties are those of the launcher. */
     private static final List<String> JVM_OPTIONS = List.of(
@@ -44,7 +45,11 @@ final class SimulatedAgentFleet implements AutoCloseable {
             "-XX:MaxJavaStackTraceDepth=16",
             "-Xss256k",
             "-Djdk.internal.httpclient.selectorTimeout=30000",
-            "-Djdk.httpclient.keepalive.timeout.h2=120");
+            "-Djdk.httpclient.keepalive.timeout.h2=320");
+
+    /** Real agents take no CPU time from the managers. Linux may share the CPUs by session, and then ignores nice(1). */
+    private static final List<String> LOW_PRIORITY =
+            List.of("setsid", "sh", "-c", "echo 7 2>&- >/proc/self/autogroup; exec nice -n 7 \"$@\"", "-");
 
     private final List<String> managers;
     private final ControlPlaneClient admin;
@@ -59,13 +64,13 @@ final class SimulatedAgentFleet implements AutoCloseable {
         this.report = report;
     }
 
-    /** Adds agents, which use the tokens in turn. Returns once all of them have a watch stream. */
+    /** Adds agents, in one consecutive group for each token. Returns once all of them have a watch stream. */
     void join(int count, List<String> tokens, int concurrency) throws IOException {
         LatencySeries latency = report.series("join: key generation to open watch stream");
         for (int end = size + count; size < end; size = Math.min(end, size + AGENTS_PER_PROCESS)) {
-            // Linux shares the CPUs between sessions, so that thousands of agent threads cannot starve the managers.
+
             Process process = new ProcessBuilder(ExternalCommandRunner.args(
-                            "setsid",
+                            LOW_PRIORITY,
                             JavaCommandLineBuilder.forMainClass(JVM_OPTIONS, SimulatedAgentsMain.class, managers)))
                     .redirectError(ProcessBuilder.Redirect.INHERIT)
                     .start();
@@ -107,17 +112,17 @@ final class SimulatedAgentFleet implements AutoCloseable {
     /**
      * Makes a change, and records how long it takes from its start to each agent. Fails if an agent misses it.
      *
-     * @param oneIn 1 if the change affects all agents, or the number of tokens if it affects those of the first token
+     * @param agents how many agents the change affects, from the first one on
      * @return the longest time
      */
-    Duration measurePropagation(String name, int oneIn, Runnable change) {
+    Duration measurePropagation(String name, int agents, Runnable change) {
         long affected = send(
-                        processes, "expect", clusterStatus().path("revision").asLong(), oneIn)
+                        processes, "expect", clusterStatus().path("revision").asLong(), agents)
                 .sum();
         long start = System.nanoTime();
         change.run();
         report.series(name + ": until acknowledged").recordSince(start);
-        List<Duration> delays = send(processes, "await", PROPAGATION_TIMEOUT)
+        List<Duration> delays = send(processes, "await", PROPAGATION_TIMEOUT.multipliedBy(Math.max(1, size / 2_000)))
                 .mapToObj(arrival -> Duration.ofNanos(arrival - start))
                 .toList();
         delays.forEach(report.series(name + ": until received by each agent")::record);

@@ -1,6 +1,8 @@
 package io.wgfabric.scale.agents;
 
+import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Revision;
+import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.crypto.NativeCryptoInstaller;
 import io.wgfabric.protocol.internal.crypto.TlsContexts;
@@ -9,8 +11,6 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Scanner;
@@ -71,11 +71,12 @@ public final class SimulatedAgentsMain {
         };
     }
 
-    /** Joins agents with the tokens in turn. Returns how long each took from key generation to an open watch stream. */
+    /** Joins agents in one consecutive group for each token. Returns how long each took from key generation to an open watch stream. */
     private List<Long> join(int from, int to, int concurrency, List<String> tokens) {
         ExecutorService threads = Executors.newFixedThreadPool(concurrency);
         List<CompletableFuture<Long>> joins = IntStream.range(from, to)
-                .mapToObj(index -> CompletableFuture.completedFuture(tokens.get(index % tokens.size()))
+                .mapToObj(index -> CompletableFuture.completedFuture(
+                                tokens.get((index - from) * tokens.size() / (to - from)))
                         .thenComposeAsync(token -> join(index, token), threads)
                         .orTimeout(JOIN_TIMEOUT.toSeconds(), TimeUnit.SECONDS))
                 .toList();
@@ -85,12 +86,11 @@ public final class SimulatedAgentsMain {
 
     private CompletableFuture<Long> join(int index, String token) {
         long start = System.nanoTime();
-        List<String> order = new ArrayList<>(managers);
-        Collections.rotate(order, index);
+        String name = "agent-" + index;
         var node = SimulatedNodeCredentials.join(
-                "agent-" + index,
+                name,
                 token,
-                order,
+                ControlPlaneClient.orderFor(new NodeName(name), managers),
                 SimulatedNodeCredentials.endpoints(index, WIREGUARD_PORT),
                 index % VERIFY_ONE_IN == 0);
         var agent = new SimulatedAgent(node, counter -> counts.merge(counter, 1L, Long::sum));
@@ -98,9 +98,9 @@ public final class SimulatedAgentsMain {
         return agent.start().thenApply(opened -> opened - start);
     }
 
-    private List<Long> expect(Revision revision, int oneIn) {
+    private List<Long> expect(Revision revision, int count) {
         arrivals = agents.entrySet().stream()
-                .filter(agent -> agent.getKey() % oneIn == 0)
+                .filter(agent -> agent.getKey() < count)
                 .map(agent -> agent.getValue().expectChangeAfter(revision))
                 .toList();
         return List.of((long) arrivals.size());

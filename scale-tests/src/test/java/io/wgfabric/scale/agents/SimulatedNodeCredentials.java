@@ -1,6 +1,5 @@
 package io.wgfabric.scale.agents;
 
-import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
@@ -60,23 +59,7 @@ public record SimulatedNodeCredentials(
         KeyPair keys = KeyPairs.generateP256();
         var client = new ControlPlaneClient(
                 TlsContexts.context(ProvisionalCertificate.keyManager(keys), pinTrust), managers, null);
-        RequestId requestId = new RequestId(UUID.randomUUID().toString());
-        NodeName nodeName = new NodeName(name);
-        NodePublicKeys nodeKeys = new NodePublicKeys(randomPublicKey(), randomPublicKey());
-        Bytes csr = Certificates.createCsr(keys);
-        JoinResponse response = JoinClient.sendWithRetry(
-                client,
-                new JoinRequest(
-                        requestId,
-                        tokenText,
-                        NodeRole.PEER,
-                        nodeName,
-                        nodeKeys,
-                        endpoints,
-                        null,
-                        csr,
-                        FeatureLevels.LATEST),
-                null);
+        JoinResponse response = JoinClient.sendWithRetry(client, request(name, tokenText, endpoints, keys), null);
         X509Certificate ca = pinTrust.pinnedCa();
         SignedNetmap netmap = response.signedNetmap();
         if (ca == null || netmap == null) {
@@ -97,6 +80,19 @@ public record SimulatedNodeCredentials(
                 verifier,
                 NetmapVersion.of(netmap, verifier),
                 verifySignatures ? verifier.verify(netmap, 1) : null);
+    }
+
+    static JoinRequest request(String name, String token, NodeEndpoints endpoints, KeyPair tlsKeys) {
+        return new JoinRequest(
+                new RequestId(UUID.randomUUID().toString()),
+                token,
+                NodeRole.PEER,
+                new NodeName(name),
+                new NodePublicKeys(randomPublicKey(), randomPublicKey()),
+                endpoints,
+                null,
+                Certificates.createCsr(tlsKeys),
+                FeatureLevels.LATEST);
     }
 
     private static io.wgfabric.api.net.PublicKey randomPublicKey() {

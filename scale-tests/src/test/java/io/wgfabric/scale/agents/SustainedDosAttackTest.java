@@ -138,7 +138,7 @@ final class SustainedDosAttackTest {
                 admin.call("POST", "/v1/tokens", token, String.class, requestId);
                 writeLatency.recordSince(start);
                 writeRequestIds.add(requestId);
-                var unused = fleet.measurePropagation("netmap change", 1, fleet::changeAllNetmaps);
+                var unused = fleet.measurePropagation("netmap change", agentCount, fleet::changeAllNetmaps);
             }
         }
         report.addHeadline("admin writes", writeRequestIds.size(), "");

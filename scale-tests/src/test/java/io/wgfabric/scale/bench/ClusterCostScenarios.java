@@ -29,8 +29,6 @@ final class ClusterCostScenarios {
     /** The CPU weight of a manager in the large cluster. It approximates a dedicated host. */
     private static final int MANAGER_WEIGHT = 16;
 
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
-
     /** The programs that the harness runs on a node. Their CPU time is not the node's. */
     private static final Set<String> HARNESS_PROGRAMS = Set.of("sh", "cat", "timeout", "fping");
 
@@ -126,17 +124,15 @@ final class ClusterCostScenarios {
         awaitOnline(cluster, MANAGERS);
         return seconds(Durations.measure(() -> {
             peers.forEach(peer -> peer.launch(token));
-            awaitOnline(cluster, MANAGERS + count);
             peers.forEach(NodeDriver::awaitReady);
+            awaitOnline(cluster, MANAGERS + count);
         }));
     }
 
     private static void awaitOnline(ClusterDriver cluster, int count) {
         Await.until(count + " nodes to be online", () -> {
-            // Frequent requests would take CPU time from the nodes.
-            Await.sleep(POLL_INTERVAL);
-            List<String> states =
-                    cluster.restClient().get("/v1/nodes?limit=" + count).findValuesAsString("status");
+            // Only the build's own CLI can read its credential file.
+            List<String> states = cluster.runCliJson("node", "list").findValuesAsString("status");
             return states.stream().filter("online"::equals).count() == count;
         });
     }

@@ -56,7 +56,8 @@ final class CiStageCoverageTest {
                         call.matches(".*& *[^! ].*"), "tag expression selects only some tests of a tag: suite " + call);
                 int split = call.lastIndexOf(' ');
                 if (isInReactor(module, matches("([\\w-]+)", call.substring(split)))) {
-                    matches("(?<![!\\w])(\\w+)", call.substring(0, split)).forEach(tag -> tags.remove('"' + tag + '"'));
+                    matches("(?<![!\\w-])([\\w-]+)", call.substring(0, split))
+                            .forEach(tag -> tags.remove('"' + tag + '"'));
                 }
             }
             assertEquals(Set.of(), tags, "tags in " + name(module) + " that no 'suite' in .ci/stages selects");

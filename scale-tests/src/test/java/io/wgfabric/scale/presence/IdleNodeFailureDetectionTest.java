@@ -3,6 +3,7 @@ package io.wgfabric.scale.presence;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.internal.cluster.NodeDriver;
@@ -28,12 +29,19 @@ final class IdleNodeFailureDetectionTest extends NamespaceTestBase {
     private static final Duration WINDOW = Duration.ofSeconds(50);
 
     private final List<NodeDriver> peers = IntStream.rangeClosed(1, PEERS)
-            .mapToObj(number -> addPeer("p" + number))
+            .mapToObj(number -> joinThroughFirstManager("p" + number))
             .toList();
 
     IdleNodeFailureDetectionTest() {
         super(3, "idle cluster", "result");
         cluster.awaitMesh();
+    }
+
+    private NodeDriver joinThroughFirstManager(String name) {
+        NodeDriver peer = cluster.createNode(NodeRole.PEER, addHost(name));
+        peer.launch(cluster.peerToken(), "--manager", cluster.managers().get(0).apiAddress());
+        peer.awaitReady();
+        return peer;
     }
 
     private double heartbeatCount() {

@@ -6,11 +6,13 @@ import io.wgfabric.api.net.DnsRecord;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -33,6 +35,8 @@ final class DnsZone {
     /** The maximum length of one string in a TXT record (RFC 1035 section 3.3). */
     private static final int MAX_STRING_LENGTH = 255;
 
+    private static final Name ARPA = absolute("arpa");
+
     private final Netmap netmap;
     private final Name domain;
     private final Name searchDomain;
@@ -41,8 +45,9 @@ final class DnsZone {
     /** The names that exist because they have descendants, even without records (RFC 4592 section 2.2.2). */
     private final Set<Name> nonTerminals = new HashSet<>();
 
-    /** The node for each DNS name, including reverse lookup names. */
-    private final Map<Name, Member> nodes = new HashMap<>();
+    // The records of nodes are created for each query, because a large netmap would have tens of thousands.
+    private final Map<String, Member> nodesByName = new HashMap<>();
+    private final Map<Address, Member> nodesByAddress = new HashMap<>();
 
     private final Map<Name, List<Endpoint>> upstreams = new HashMap<>();
     private final List<Name> apexes;
@@ -55,14 +60,9 @@ final class DnsZone {
         apexes = DnsServer.localDomains(netmap).stream().map(DnsZone::absolute).toList();
 
         for (Member member : netmap.members()) {
-            Name name = qualify(member.name().text());
-            member.addresses().forEach(address -> nodes.put(reverse(address), member));
+            member.addresses().forEach(address -> nodesByAddress.put(address, member));
             if (OverlayNames.isPublished(member)) {
-                nodes.put(name, member);
-                for (Address address : OverlayNames.addresses(netmap, member)) {
-                    add(name, address);
-                    add(new PTRRecord(reverse(address), DClass.IN, 0, name));
-                }
+                nodesByName.put(member.name().text(), member);
             }
         }
         OverlayNames.records(netmap).forEach(this::addCustom);
@@ -87,7 +87,7 @@ final class DnsZone {
     private void addCustom(DnsRecord record) {
         Name name = qualify(record.name().text());
         switch (record.type()) {
-            case A, AAAA -> add(name, Objects.requireNonNull(record.address()));
+            case A, AAAA -> add(addressRecord(name, Objects.requireNonNull(record.address())));
             case CNAME -> add(new CNAMERecord(name, DClass.IN, 0, qualify(record.target())));
             case SRV -> {
                 DnsRecord.Service service = record.service();
@@ -117,9 +117,9 @@ final class DnsZone {
         return new Name(name, 1);
     }
 
-    private void add(Name name, Address address) {
+    private static Record addressRecord(Name name, Address address) {
         byte[] bytes = address.bytes();
-        add(address.isV4() ? new ARecord(name, DClass.IN, 0, bytes) : new AAAARecord(name, DClass.IN, 0, bytes));
+        return address.isV4() ? new ARecord(name, DClass.IN, 0, bytes) : new AAAARecord(name, DClass.IN, 0, bytes);
     }
 
     private void add(Record record) {
@@ -133,7 +133,7 @@ final class DnsZone {
 
     /** Returns whether a name belongs to a node, the cluster domain or the reverse zone of an address pool. */
     boolean owns(Name name) {
-        return nodes.containsKey(name) || apexes.stream().anyMatch(name::subdomain);
+        return nodeOf(name) != null || apexes.stream().anyMatch(name::subdomain);
     }
 
     /**
@@ -166,18 +166,18 @@ final class DnsZone {
 
     /** Returns whether a name has records, and they refer to nothing outside this netmap. A spoke's omits nodes. */
     boolean isComplete(Name name) {
-        List<Record> found = records.get(ownerOf(name));
-        return found != null
-                && found.stream()
+        Name owner = ownerOf(name);
+        return exists(owner)
+                && recordsOf(owner).stream()
                         .map(DnsZone::targetOf)
-                        .allMatch(target -> target == null || records.containsKey(target));
+                        .allMatch(target -> target == null || exists(target));
     }
 
     /** Returns the name itself if it exists, or else the only wildcard that can match it (RFC 4592 section 3.3.1). */
     private Name ownerOf(Name name) {
         Name encloser = name;
         while (encloser.subdomain(domain)
-                && !records.containsKey(encloser)
+                && !exists(encloser)
                 && !nonTerminals.contains(encloser)
                 && !upstreams.containsKey(encloser)) {
             encloser = parent(encloser);
@@ -189,23 +189,61 @@ final class DnsZone {
         return nonTerminals.contains(name) && upstream(name).isEmpty() ? List.of() : null;
     }
 
+    private boolean exists(Name name) {
+        return records.containsKey(name) || !recordsOf(name).isEmpty();
+    }
+
     private List<Record> recordsOf(Name name) {
-        return records.getOrDefault(name, List.of());
+        return Stream.concat(nodeRecords(name), records.getOrDefault(name, List.of()).stream())
+                .toList();
+    }
+
+    private Stream<Record> nodeRecords(Name name) {
+        Member node = nodeOf(name);
+        if (node == null || !OverlayNames.isPublished(node)) {
+            return Stream.empty();
+        }
+        Name host = qualify(node.name().text());
+        Stream<Address> addresses = OverlayNames.addresses(netmap, node).stream();
+        return name.equals(host)
+                ? addresses.map(address -> addressRecord(host, address))
+                : addresses
+                        .map(DnsZone::reverse)
+                        .filter(name::equals)
+                        .map(owner -> new PTRRecord(owner, DClass.IN, 0, host));
+    }
+
+    /** Returns the node with a host name or a reverse lookup name. */
+    private @Nullable Member nodeOf(Name name) {
+        if (name.subdomain(domain)) {
+            return name.labels() == domain.labels() + 1
+                    ? nodesByName.get(name.getLabelString(0).toLowerCase(Locale.ROOT))
+                    : null;
+        }
+        if (!name.subdomain(ARPA)) {
+            return null;
+        }
+        try {
+            Address address = Address.of(ReverseMap.fromName(name));
+            return reverse(address).equals(name) ? nodesByAddress.get(address) : null;
+        } catch (UnknownHostException | IndexOutOfBoundsException e) {
+            // Not the reverse lookup name of an address.
+            return null;
+        }
     }
 
     private boolean isVisible(Name name, DnsClient client) {
-        Member node = nodes.get(name);
-        return records.containsKey(name) && (node == null || client.sees(node, netmap));
+        Member node = nodeOf(name);
+        return exists(name) && (node == null || client.sees(node, netmap));
     }
 
     private boolean hasVisibleTarget(Record record, DnsClient client) {
         if (record instanceof ARecord || record instanceof AAAARecord) {
-            Member owner = nodes.get(reverse(Address.of(record.rdataToWireCanonical())));
+            Member owner = nodesByAddress.get(Address.of(record.rdataToWireCanonical()));
             return owner == null || client.sees(owner, netmap);
         }
         Name target = targetOf(record);
-        return target == null
-                || (isVisible(target, client) && (record instanceof SRVRecord || nodes.containsKey(target)));
+        return target == null || (isVisible(target, client) && (record instanceof SRVRecord || nodeOf(target) != null));
     }
 
     private static @Nullable Name targetOf(Record record) {

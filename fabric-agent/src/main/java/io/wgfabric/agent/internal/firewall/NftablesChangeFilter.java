@@ -2,6 +2,7 @@ package io.wgfabric.agent.internal.firewall;
 
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
@@ -36,7 +37,8 @@ final class NftablesChangeFilter {
             return endTransaction();
         }
         String[] words = line.split(" ", 6);
-        if (words.length < 4 || !words[2].equals("inet")) {
+        if (words.length < 4
+                || !List.of(NftablesRuleset.INET, NftablesRuleset.NETDEV).contains(words[2])) {
             return true;
         }
         String table = words[3];

@@ -95,6 +95,11 @@ public final class NftablesFirewall {
         return error;
     }
 
+    /** Like {@link #apply}, for rules whose absence is safe. After a flush, they are missing until the next call. */
+    String applyUnguarded(String table, NftablesRuleset rules) {
+        return tryUpdate(table, rules) && !hasUncheckedChanges(table) ? "" : ensureLoaded(table, rules);
+    }
+
     private boolean hasUncheckedChanges(String table) {
         TableState last = tables.get(table);
         return last == null || last.changeCount() != changeCount.get();
@@ -154,13 +159,13 @@ public final class NftablesFirewall {
     }
 
     private boolean hasRules(String table, NftablesRuleset rules) {
-        return list("chain inet " + table + " " + rules.revision()).contains("return");
+        return list("chain " + rules.qualify(table) + " " + rules.revision()).contains("return");
     }
 
     /** Replaces an nftables table. Returns the error from {@code nft}, or an empty string on success. */
     private String replace(String table, NftablesRuleset rules) {
-        ProcessRunner.Result result =
-                run("table inet " + table + "\ndelete table inet " + table + "\n" + rules.create(table, ""));
+        String name = rules.qualify(table);
+        ProcessRunner.Result result = run("table " + name + "\ndelete table " + name + "\n" + rules.create(table, ""));
         String error = result.isSuccess()
                 ? ""
                 : LOAD_ERROR_PREFIX + result.stderr().lines().findFirst().orElse(result.errorMessage());
@@ -174,7 +179,15 @@ public final class NftablesFirewall {
         return runner.run(List.of(NFT, "-f", "-"), transaction.getBytes(StandardCharsets.US_ASCII));
     }
 
+    boolean isManaged(String table) {
+        return tables.containsKey(table);
+    }
+
     void delete(String table) {
+        delete(NftablesRuleset.INET, table);
+    }
+
+    void delete(String family, String table) {
         tables.remove(table);
         flushGuard.delete(table);
 
@@ -182,7 +195,7 @@ public final class NftablesFirewall {
             monitor.stop();
         }
         if (isInstalled()) {
-            runner.run(NFT, "delete", "table", "inet", table);
+            runner.run(NFT, "delete", "table", family, table);
         }
     }
 

@@ -12,8 +12,12 @@ import java.util.Optional;
  * program has flushed the table.
  */
 public final class NftablesRuleset {
+    static final String INET = "inet";
+    static final String NETDEV = "netdev";
+
     private static final String REVISION_PREFIX = "revision_";
 
+    private final String family;
     private final Map<String, String> objects;
     private final Map<String, String> chains;
     private final String body;
@@ -22,7 +26,8 @@ public final class NftablesRuleset {
      * @param objects the definition of each set or counter, by its type and name, such as {@code set hosts}
      * @param chains the lines of each chain, by its name
      */
-    NftablesRuleset(Map<String, String> objects, Map<String, String> chains) {
+    NftablesRuleset(String family, Map<String, String> objects, Map<String, String> chains) {
+        this.family = family;
         this.objects = Collections.unmodifiableMap(new LinkedHashMap<>(objects));
         this.chains = Collections.unmodifiableMap(new LinkedHashMap<>(chains));
         body = render(objects, chains);
@@ -40,6 +45,11 @@ public final class NftablesRuleset {
         return REVISION_PREFIX + Integer.toHexString(body.hashCode());
     }
 
+    /** Returns the family and the name of a table with this content, as commands refer to it. */
+    String qualify(String table) {
+        return family + " " + table;
+    }
+
     static boolean isRevision(String chain) {
         return chain.startsWith(REVISION_PREFIX);
     }
@@ -53,8 +63,8 @@ public final class NftablesRuleset {
         return declare(table, flags, body + render(Map.of(), Map.of(revision(), "    return\n")));
     }
 
-    private static String declare(String table, String flags, String content) {
-        return "table inet " + table + " { " + flags + "\n" + content + "}\n";
+    private String declare(String table, String flags, String content) {
+        return "table " + qualify(table) + " { " + flags + "\n" + content + "}\n";
     }
 
     /**
@@ -93,9 +103,10 @@ public final class NftablesRuleset {
                 + command("rename", table, "chain " + previous.revision() + " " + revision()));
     }
 
-    private static String command(String verb, String table, String typeAndName) {
+    private String command(String verb, String table, String typeAndName) {
         int space = typeAndName.indexOf(' ');
-        return verb + " " + typeAndName.substring(0, space) + " inet " + table + typeAndName.substring(space) + "\n";
+        return verb + " " + typeAndName.substring(0, space) + " " + qualify(table) + typeAndName.substring(space)
+                + "\n";
     }
 
     /** Returns the approximate size in bytes of {@link #create}. */

@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Builds the content of an nftables table of the {@code inet} family, which handles IPv4 and IPv6. Not thread-safe. */
+/** Builds the content of an nftables table that handles IPv4 and IPv6. Not thread-safe. */
 final class NftablesTable {
     /** The length of the hash in a set's name. Before Linux 4.14, a name has at most 31 characters. */
     private static final int SET_HASH_DIGITS = 20;
@@ -82,6 +82,12 @@ final class NftablesTable {
     /** Creates a filter chain that is attached to a netfilter hook. Chains with a lower priority run first. */
     Chain hook(String hook, int priority) {
         return chain("on_" + hook).add("type filter hook " + hook + " priority " + priority + "; policy accept;");
+    }
+
+    /** Creates a chain of a {@code netdev} table that is attached to an interface's {@code ingress} or {@code egress}. */
+    Chain hook(String hook, String device) {
+        return chain("on_" + hook)
+                .add("type filter hook " + hook + " device \"" + device + "\" priority 0; policy accept;");
     }
 
     /** Adds a named object of a type such as {@code set} or {@code counter}. */
@@ -178,8 +184,12 @@ final class NftablesTable {
     }
 
     NftablesRuleset build() {
+        return build(NftablesRuleset.INET);
+    }
+
+    NftablesRuleset build(String family) {
         Map<String, String> lines = new LinkedHashMap<>();
         chains.forEach((name, chain) -> lines.put(name, chain.rules.toString()));
-        return new NftablesRuleset(objects, lines);
+        return new NftablesRuleset(family, objects, lines);
     }
 }

@@ -38,8 +38,10 @@ public final class HeartbeatSender {
      * @param quiet whether the node has no active tunnel
      * @throws ControlPlaneException if no manager accepts the heartbeat
      */
-    public HeartbeatResponse send(Heartbeat heartbeat, long stream, @Nullable Heartbeat idleStatus, boolean quiet) {
+    public HeartbeatResponse send(Heartbeat status, long stream, @Nullable Heartbeat idleStatus, boolean quiet) {
         hasFailed = true;
+        boolean isLarge = client.clusterSize() >= Timing.LARGE_CLUSTER;
+        Heartbeat heartbeat = status.toBuilder().sparseProbes(isLarge && quiet).build();
         ControlPlaneException outage = client.streamConnectFailure();
         // A router that missed a few heartbeats would lose its routes, and there are few routers.
         boolean canWait = heartbeat.forwarding() == null;
@@ -49,13 +51,14 @@ public final class HeartbeatSender {
         Duration timeout = Timing.RESPONSE_TIMEOUT.plus(canWait ? Timing.slack(client.clusterSize()) : Duration.ZERO);
         // Only the manager that serves the stream can let this node go idle.
         ControlPlaneClient target = stream != 0 && idleStatus != null ? client.preferringStreamManager() : client;
-        if (suppressor.tryCopy()) {
+        if (suppressor.tryCopy(isLarge && canWait)) {
             client.sendToSecondary(suppressor.count() / SECONDARY_ROTATION_PERIOD, PATH, heartbeat, timeout);
         }
         suppressor.recordSent();
         HeartbeatResponse response = target.call("POST", PATH, heartbeat, HeartbeatResponse.class, timeout);
         hasFailed = false;
         client.setClusterSize(Objects.requireNonNullElse(response.clusterSize(), 0));
+        suppressor.setSparse(Boolean.TRUE.equals(response.sparse()));
         if (response.probed() && idleStatus != null) {
             suppressor.enterIdle(stream, idleStatus, quiet);
         }

@@ -19,7 +19,7 @@ public final class IdleHeartbeatSuppressor {
      * The cluster size from which a new netmap is reported at least one heartbeat later. Every node reports the same change, and
      * the managers should deliver it to all of them first.
      */
-    static final int LARGE_CLUSTER = 50;
+    static final int DELAY_REPORTS_FROM = 50;
 
     private final Supplier<Timing> timing;
 
@@ -28,7 +28,7 @@ public final class IdleHeartbeatSuppressor {
 
     private int skipped;
 
-    /** The number of the last heartbeat that a second manager got. None is skipped before the first copy. */
+    /** The number of the last heartbeat that a second manager got. In a small cluster, none is skipped before the first copy. */
     private int lastCopy;
 
     /** The number of the last heartbeat that the node could have skipped. */
@@ -41,6 +41,7 @@ public final class IdleHeartbeatSuppressor {
     private @Nullable Heartbeat lastStatus;
 
     private long stream;
+    private boolean isSparse;
 
     /** The value of {@link #skipped} at which a newer netmap must be reported, or 0 if there is none. */
     private long netmapReportDue;
@@ -55,7 +56,12 @@ public final class IdleHeartbeatSuppressor {
     }
 
     private long idlePeriod() {
-        return period(timing.get().idleHeartbeatInterval());
+        return period(
+                isSparse ? timing.get().sparseHeartbeatInterval() : timing.get().idleHeartbeatInterval());
+    }
+
+    void setSparse(boolean sparse) {
+        isSparse = sparse;
     }
 
     /**
@@ -67,7 +73,7 @@ public final class IdleHeartbeatSuppressor {
      */
     public boolean trySkip(long openStream, int clusterSize, Supplier<Heartbeat> status) {
         if (lastStatus == null
-                || lastCopy == 0
+                || (lastCopy == 0 && clusterSize < Timing.LARGE_CLUSTER)
                 || openStream != stream
                 || skipped + 1 >= (quiet ? idlePeriod() : period(timing.get().activeHeartbeatInterval()))
                 || count + 1 - lastCopy >= idlePeriod()) {
@@ -76,7 +82,7 @@ public final class IdleHeartbeatSuppressor {
         Heartbeat current = status.get();
         if (!lastStatus.equals(current)) {
             if ((netmapReportDue > 0 && skipped >= netmapReportDue)
-                    || clusterSize < LARGE_CLUSTER
+                    || clusterSize < DELAY_REPORTS_FROM
                     || !lastStatus.equalsIgnoringNetmap(current)) {
                 return false;
             }
@@ -97,20 +103,25 @@ public final class IdleHeartbeatSuppressor {
         return count % period <= skipped;
     }
 
-    /** Returns whether a second manager should get this heartbeat too, and if so, assumes that it does. */
-    public boolean tryCopy() {
+    /**
+     * Returns whether a second manager should get this heartbeat too, and if so, assumes that it does.
+     *
+     * @param rarely whether to use the idle interval in any case, so that a second connection does not add to a burst
+     */
+    public boolean tryCopy(boolean rarely) {
         lastIdle = isIdle() ? count + 1 : lastIdle;
         // A node that has only moved to another stream is soon idle again, and should not open a second connection now.
-        if (count + 1 - lastCopy < (count + 1 - lastIdle < COPY_PERIOD && lastCopy > 0 ? idlePeriod() : COPY_PERIOD)) {
+        boolean wasJustIdle = count + 1 - lastIdle < COPY_PERIOD && lastCopy > 0;
+        if (count + 1 - lastCopy < (rarely || wasJustIdle ? idlePeriod() : COPY_PERIOD)) {
             return false;
         }
         lastCopy = count + 1;
         return true;
     }
 
-    /** Returns whether the heartbeat that was just skipped is halfway between two that are sent. */
+    /** Returns whether the heartbeat that was just skipped ends half a {@link Timing#idleHeartbeatInterval}. */
     public boolean isHalfway() {
-        return skipped == idlePeriod() / 2;
+        return skipped % Math.max(1, period(timing.get().idleHeartbeatInterval()) / 2) == 0;
     }
 
     /** Records that a heartbeat is being sent. This ends the idle mode, in which heartbeats are skipped. */

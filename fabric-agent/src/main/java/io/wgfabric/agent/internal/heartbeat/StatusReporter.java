@@ -210,7 +210,7 @@ public final class StatusReporter {
 
     /** The CLI waits for removals and policies. The nodes of a large cluster must not all confirm them at the same time. */
     private boolean isAwaitedByOperator(Netmap before, Netmap after) {
-        return client.clusterSize() < IdleHeartbeatSuppressor.LARGE_CLUSTER
+        return client.clusterSize() < IdleHeartbeatSuppressor.DELAY_REPORTS_FROM
                 && (after.members().size() < before.members().size() || !Objects.equals(before.rules(), after.rules()));
     }
 

@@ -1,6 +1,7 @@
 package io.wgfabric.agent.internal.host;
 
 import io.wgfabric.agent.internal.firewall.DropReason;
+import io.wgfabric.agent.internal.firewall.FirstPacketQueue;
 import io.wgfabric.agent.internal.firewall.PacketFilterStatus;
 import io.wgfabric.agent.internal.firewall.SharedPorts;
 import io.wgfabric.agent.internal.wireguard.RouteConfig;
@@ -9,6 +10,7 @@ import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import java.io.IOException;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * The network stack behind the WireGuard interfaces, with its packet filter, forwarding and DNS. It is the operating
@@ -32,6 +34,11 @@ public interface HostNetwork {
 
     /** Shares WireGuard's ports with the agent. Returns the error, or an empty string. */
     String sharePorts(SharedPorts ports);
+
+    /** Returns the queue for packets to peers that are not configured yet. Empty unless the interfaces are the kernel's. */
+    default Optional<FirstPacketQueue> packetQueue() {
+        return Optional.empty();
+    }
 
     /** Prevents overlay traffic from leaving through non-WireGuard interfaces. */
     void applyLeakGuard(RouteConfig routeConfig);

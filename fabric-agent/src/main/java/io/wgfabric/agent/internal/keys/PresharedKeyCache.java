@@ -142,8 +142,17 @@ public final class PresharedKeyCache {
     private void fetch() {
         try {
             List<PeerPair> missing = missing();
-            for (int from = 0; from < missing.size(); from += ClusterLimits.MAX_PSKS_PER_REQUEST) {
-                fetch(missing.subList(from, Math.min(missing.size(), from + ClusterLimits.MAX_PSKS_PER_REQUEST)));
+            Map<PeerPair, PresharedKey> fetched = new HashMap<>();
+            try {
+                for (int from = 0; from < missing.size(); from += ClusterLimits.MAX_PSKS_PER_REQUEST) {
+                    fetched.putAll(fetch(missing.subList(
+                            from, Math.min(missing.size(), from + ClusterLimits.MAX_PSKS_PER_REQUEST))));
+                }
+            } finally {
+                if (!fetched.isEmpty()) {
+                    update(fetched);
+                    onNewKeys.run();
+                }
             }
         } catch (ControlPlaneException e) {
             LOGGER.log(Level.DEBUG, "Cannot fetch PSKs; retrying: {0}", e.getMessage());
@@ -166,7 +175,7 @@ public final class PresharedKeyCache {
         fetch();
     }
 
-    private void fetch(List<PeerPair> pairs) throws IOException {
+    private Map<PeerPair, PresharedKey> fetch(List<PeerPair> pairs) {
         PresharedKeyResponse response = client.call(
                 "POST",
                 "/v1/nodes/" + self + "/preshared-keys",
@@ -179,10 +188,7 @@ public final class PresharedKeyCache {
                 fetched.put(entry.pair(), PresharedKey.of(entry.key().toArray()));
             }
         }
-        if (!fetched.isEmpty()) {
-            update(fetched);
-            onNewKeys.run();
-        }
+        return fetched;
     }
 
     /**

@@ -7,9 +7,9 @@ import io.wgfabric.agent.internal.firewall.DropStatistics;
 import io.wgfabric.agent.internal.firewall.FirewallConflictDetector;
 import io.wgfabric.agent.internal.firewall.NftablesFirewall;
 import io.wgfabric.agent.internal.firewall.PacketFilter;
+import io.wgfabric.agent.internal.host.PingProber;
 import io.wgfabric.agent.internal.host.TunnelView;
 import io.wgfabric.agent.internal.paths.PathReport;
-import io.wgfabric.agent.internal.paths.PingProber;
 import io.wgfabric.agent.internal.settings.HostSettingsStore;
 import io.wgfabric.agent.internal.underlay.LocalSubnets;
 import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
@@ -181,8 +181,12 @@ public record LocalNodeStatus(
                 ? null
                 : actual.main().peers().get(member.keys().main());
         Set<Prefix> allowedIps = entry == null ? Set.of() : entry.allowedIps();
-        List<Prefix> defaultRoutes =
-                allowedIps.stream().filter(prefix -> prefix.length() == 0).toList();
+        // With lazy peers, the entry has only parts of a default route. The first one starts at the same address.
+        List<Prefix> defaultRoutes = allowedIps.stream()
+                .map(prefix -> Prefix.of(prefix.address(), 0))
+                .distinct()
+                .filter(route -> allowedIps.stream().anyMatch(prefix -> prefix.contains(route.address())))
+                .toList();
         return new ExitNodeStatus(node, member == null ? null : member.name(), defaultRoutes);
     }
 

@@ -1,10 +1,11 @@
 package io.wgfabric.agent.internal.local;
 
+import io.wgfabric.agent.internal.host.PingProber;
 import io.wgfabric.agent.internal.host.TunnelView;
 import io.wgfabric.agent.internal.local.LocalNodeStatus.PeerStatus;
+import io.wgfabric.agent.internal.paths.LazyPeers;
 import io.wgfabric.agent.internal.paths.PathPhase;
 import io.wgfabric.agent.internal.paths.PathReport;
-import io.wgfabric.agent.internal.paths.PingProber;
 import io.wgfabric.agent.internal.wireguard.ObservedInterfaceState;
 import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
 import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
@@ -121,7 +122,9 @@ final class PeerStatusReader {
                         actual.spare().routes().keySet().stream().anyMatch(prefix -> prefix.contains(address)));
         ObservedPeerState active = onSpare ? spare : main;
         InterfaceSlot slot = onSpare ? InterfaceSlot.SPARE : InterfaceSlot.MAIN;
-        NodeName hub = hub(member, netmap, onSpare ? actual.spare() : actual.main(), slot);
+        boolean hasTunnel =
+                netmap.member(self).filter(own -> netmap.hasTunnel(own, member)).isPresent();
+        NodeName hub = hasTunnel ? null : hub(member, netmap, onSpare ? actual.spare() : actual.main(), slot);
         Optional<PathReport.Connection> connection = paths.connection(member.id());
         TunnelPath path = actual.main().up()
                 ? path(
@@ -131,6 +134,13 @@ final class PeerStatusReader {
                         unanswered.contains(member.id()),
                         Instant.now())
                 : TunnelPath.UNREACHABLE;
+        if (active == null
+                && paths.lazy()
+                && actual.main().up()
+                && LazyPeers.isEligible(member)
+                && !unanswered.contains(member.id())) {
+            path = TunnelPath.IDLE;
+        }
         Optional<NodeId> relay =
                 path == TunnelPath.RELAYED ? connection.map(PathReport.Connection::relay) : Optional.empty();
         return new PeerStatus(

@@ -4,6 +4,7 @@ import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.internal.desired.RouteConfigFactory;
 import io.wgfabric.agent.internal.dns.DnsConfigurator;
 import io.wgfabric.agent.internal.firewall.FirewallAllowRules;
+import io.wgfabric.agent.internal.firewall.FirstPacketQueue;
 import io.wgfabric.agent.internal.firewall.ForwardingConfigurator;
 import io.wgfabric.agent.internal.firewall.HostInterfaces;
 import io.wgfabric.agent.internal.firewall.NftablesFirewall;
@@ -87,6 +88,7 @@ public final class ClusterLeaveClient {
                     .apply(ForwardingConfigurator.Config.NONE, HostInterfaces.read(interfaces));
             new PacketFilter(firewall, interfaceName).remove();
             new PortSharingRules(firewall, interfaceName).remove();
+            new FirstPacketQueue(firewall, interfaceName).remove();
             new DnsConfigurator(store.identity(), List.of(), firewall).clear();
             new FirewallAllowRules(interfaces).apply(List.of(), false);
             RouteConfig noRoutes = RouteConfig.empty(ports);

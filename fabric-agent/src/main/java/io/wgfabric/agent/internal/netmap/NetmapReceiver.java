@@ -72,7 +72,7 @@ public final class NetmapReceiver implements AutoCloseable {
             Netmap restored = result.verified().netmap();
             netmap = restored;
             Set<String> managers = new LinkedHashSet<>(preferredManagers);
-            managers.addAll(restored.managerApis());
+            managers.addAll(ControlPlaneClient.orderFor(identity.name(), restored.managerApis()));
             client.setManagers(List.copyOf(managers));
             client.setOverlayAddresses(NodeClientFactory.overlayApis(identity, restored));
         } catch (CryptoException e) {
@@ -174,7 +174,7 @@ public final class NetmapReceiver implements AutoCloseable {
             awaitingApproval = false;
         }
         quarantineReason = null;
-        client.setManagers(received.managerApis());
+        client.setManagers(ControlPlaneClient.orderFor(identity.name(), received.managerApis()));
         client.setOverlayAddresses(NodeClientFactory.overlayApis(identity, received));
         onChange.run();
     }

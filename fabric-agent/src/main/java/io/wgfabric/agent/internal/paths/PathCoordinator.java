@@ -1,5 +1,6 @@
 package io.wgfabric.agent.internal.paths;
 
+import io.wgfabric.agent.internal.firewall.FirstPacketQueue;
 import io.wgfabric.agent.internal.firewall.SharedPorts;
 import io.wgfabric.agent.internal.host.HostNetwork;
 import io.wgfabric.agent.internal.paths.PeerConnectionManager.Urgency;
@@ -57,6 +58,7 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
     private final SessionHistory sessions;
     private final HubMonitor hubs;
     private final TrafficPoller poller = new TrafficPoller();
+    private final LazyPeers lazyPeers = new LazyPeers(LazyPeers.configuredThreshold());
     private final ActiveConnections active = new ActiveConnections();
     private final Set<NodeId> changed = ConcurrentHashMap.newKeySet();
 
@@ -79,6 +81,8 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
 
     private SharedPorts sharedPorts = new SharedPorts(Map.of(), Set.of());
     private String portSharingError = "";
+    private String queueError = "";
+    private boolean hasQueueWorked;
 
     /** @param localManager the {@code HOST:PORT} of the manager in this process, or null */
     public PathCoordinator(
@@ -98,6 +102,7 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
         latest = Objects.requireNonNullElse(stored, PathReport.INITIAL);
         sessions = new SessionHistory(latest.sessions());
         hubs = new HubMonitor(host::ping, () -> fullPass.run());
+        host.packetQueue().ifPresentOrElse(queue -> queue.onQueued(this::onQueuedPacket), lazyPeers::markUnsupported);
     }
 
     /** Signs and verifies one check in advance, so that the first packet to a peer does not wait for that code to load. */
@@ -131,7 +136,7 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
                 MtuCalculator.mtu(input.netmap().mtu(), input.self().endpoints()),
                 relays(input.netmap()));
         if (selector == null) {
-            selector = new PathSelector(manager, active, sessions);
+            selector = new PathSelector(manager, active, sessions, lazyPeers);
         }
         selector.selectAll(input);
         var unused = hubs.update(input.netmap(), input.self(), active);
@@ -191,7 +196,7 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
 
     /** Returns why a peer has no connection, or an empty string if all have one. */
     public String connectionError() {
-        return selector == null ? "" : selector.error();
+        return selector == null || !queueError.isEmpty() ? queueError : selector.error();
     }
 
     private List<RelayAddress> relays(Netmap netmap) {
@@ -217,9 +222,34 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
         return hubs.selected();
     }
 
-    /** Confirms that the selected paths have been applied to WireGuard. */
-    public void commit() {
+    /** Returns whether {@link #selected} omits the peers that are not in use. */
+    public boolean isLazy() {
+        return lazyPeers.isEnabled();
+    }
+
+    /** Confirms that the selected paths have been applied to WireGuard, and releases what has waited for that. */
+    public void commit(Netmap netmap) {
         ifConnected(PeerConnectionManager::commit);
+        host.packetQueue().ifPresent(queue -> updateQueue(queue, netmap));
+    }
+
+    private void updateQueue(FirstPacketQueue queue, Netmap netmap) {
+        queueError =
+                isLazy() ? queue.apply(lazyPeers.eligibleAddresses(netmap), lazyPeers.configuredAddresses(netmap)) : "";
+        if (isLazy() && queueError.isEmpty()) {
+            hasQueueWorked = true;
+            return;
+        }
+        queue.remove();
+        // A later failure is reported and retried instead, because configuring thousands of peers would cost more.
+        if (isLazy() && !hasQueueWorked) {
+            LOGGER.log(
+                    Level.WARNING,
+                    "Configuring all peers, which needs more memory, because this host cannot queue packets: {0}",
+                    queueError);
+            lazyPeers.markUnsupported();
+            fullPass.run();
+        }
     }
 
     /** Returns whether all paths stay as they are until there is traffic or the netmap changes. */
@@ -266,6 +296,7 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
     public void suspend() {
         if (selector != null) {
             selector.retain(peer -> false);
+            lazyPeers.suspend();
             selector = null;
             updateSharedPorts(new SharedPorts(sharedPorts.agentPorts(), Set.of()));
             ifConnected(manager -> manager.configure(NodeEndpoints.NONE, Netmap.DEFAULT_MTU, List.of()));
@@ -279,9 +310,11 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
      */
     public Set<NodeId> takeUnsettled(Netmap netmap, boolean isResync, Instant now) {
         isRotating = netmap.isRotating();
+        host.packetQueue().ifPresent(FirstPacketQueue::ensureMonitored);
 
         Set<NodeId> peers = active.unsettled();
         drain(changed, peers);
+        peers.addAll(lazyPeers.takeRequested(netmap, now));
         if (isResync || !peers.isEmpty()) {
             drain(deferred, peers);
         }
@@ -318,7 +351,8 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
                 manager == null ? List.of() : agentPorts().stream().sorted().toList(),
                 manager == null ? List.of() : manager.relayStatus(),
                 active.report(),
-                sessions.usable(now));
+                sessions.usable(now),
+                manager != null && isLazy());
         latest = report;
         boolean defers = mayDefer && report.sessions().size() > MAX_SESSIONS_STORED_AT_ONCE;
         if (!defers && !report.equals(stored)) {
@@ -400,6 +434,20 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
         } else {
             scheduler.wakeSoon();
         }
+    }
+
+    private void onQueuedPacket(Address destination) {
+        lazyPeers.request(destination);
+        scheduler.wake();
+    }
+
+    @Override
+    public boolean onUnknownSender(NodeId sender, StunMessage check) {
+        boolean isRequested = lazyPeers.request(sender, check);
+        if (isRequested) {
+            scheduler.wake();
+        }
+        return isRequested;
     }
 
     @Override

@@ -17,12 +17,17 @@ import org.jspecify.annotations.Nullable;
  * @param agentPorts the agent's UDP ports; empty unless it is running
  * @param connections the connections that are not idle
  * @param sessions the WireGuard sessions that peers may still use
+ * @param lazy whether unused peers have no WireGuard entry; see {@link LazyPeers}
  */
 public record PathReport(
-        List<Integer> agentPorts, List<RelayStatus> relays, List<Connection> connections, List<Session> sessions) {
+        List<Integer> agentPorts,
+        List<RelayStatus> relays,
+        List<Connection> connections,
+        List<Session> sessions,
+        boolean lazy) {
 
     /** The report of a node that has just joined. */
-    public static final PathReport INITIAL = new PathReport(List.of(), List.of(), List.of(), List.of());
+    public static final PathReport INITIAL = new PathReport(List.of(), List.of(), List.of(), List.of(), false);
 
     /**
      * @param relay the manager that relays the packets; null unless the phase is {@code RELAYED}

@@ -33,20 +33,24 @@ final class PathSelector {
     private final PeerConnectionManager connections;
     private final ActiveConnections active;
     private final SessionHistory sessions;
+    private final LazyPeers lazyPeers;
     private final Map<NodeId, PeerPath> selected = new HashMap<>();
 
     /** The peers whose connection could not be created. The next selection tries again. */
     private final Set<NodeId> failed = new HashSet<>();
 
     /** @param active receives the connection on which each selection is based */
-    PathSelector(PeerConnectionManager connections, ActiveConnections active, SessionHistory sessions) {
+    PathSelector(
+            PeerConnectionManager connections, ActiveConnections active, SessionHistory sessions, LazyPeers lazyPeers) {
         this.connections = connections;
         this.active = active;
         this.sessions = sessions;
+        this.lazyPeers = lazyPeers;
     }
 
     /** Selects the path to every node to which this one has a tunnel, and closes all other connections. */
     void selectAll(PathInput input) {
+        lazyPeers.refresh(input, peer -> isInUse(input, peer));
         List<Member> peers = withTunnel(input, input.netmap().members());
         retain(ids(peers.stream())::contains);
         var unused = select(input, peers);
@@ -59,6 +63,9 @@ final class PathSelector {
      * @return whether the result affects more than the entries of leaf peers on the main interface
      */
     boolean select(PathInput input, List<Member> members) {
+        if (lazyPeers.needsRefresh(input)) {
+            return true;
+        }
         List<Member> peers = withTunnel(input, members);
 
         Map<NodeId, PeerPath> onDemand = selectOnDemand(
@@ -78,9 +85,16 @@ final class PathSelector {
         return affectsOthers;
     }
 
-    private static List<Member> withTunnel(PathInput input, List<Member> members) {
+    private boolean isInUse(PathInput input, Member peer) {
+        return active.state(peer.id()).isPresent()
+                || input.isLive(peer, InterfaceSlot.MAIN)
+                || input.isLive(peer, InterfaceSlot.SPARE)
+                || sessions.hasUsable(peer.keys().main(), input.now());
+    }
+
+    private List<Member> withTunnel(PathInput input, List<Member> members) {
         return members.stream()
-                .filter(member -> input.netmap().hasTunnel(input.self(), member))
+                .filter(member -> lazyPeers.needsEntry(member) && input.netmap().hasTunnel(input.self(), member))
                 .toList();
     }
 

@@ -43,6 +43,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -107,6 +108,9 @@ public final class PeerConnectionManager implements AutoCloseable {
         void onMonitoringChange();
 
         void onRelayChange();
+
+        /** Reports a check from a node that has no connection. Returns whether a pass will create one. */
+        boolean onUnknownSender(NodeId sender, StunMessage check);
     }
 
     /**
@@ -131,6 +135,7 @@ public final class PeerConnectionManager implements AutoCloseable {
     private final RelayClient relays;
     private final UdpEventLoop.Timer announcements;
     private final Semaphore holdBudget = new Semaphore(MAX_HELD_PACKETS);
+    private final HeldChecks heldChecks = new HeldChecks();
     private final List<Peer> uncommitted = new ArrayList<>();
 
     private final Set<Endpoint> draining = ConcurrentHashMap.newKeySet();
@@ -383,6 +388,8 @@ public final class PeerConnectionManager implements AutoCloseable {
     void commit() {
         loop.execute(() -> {
             uncommitted.forEach(peer -> peer.isCommitted = true);
+            heldChecks.expire(UdpEventLoop.nowMillis());
+            uncommitted.forEach(peer -> heldChecks.release(peer.node));
             uncommitted.clear();
             relays.setRelays(desiredRelays);
         });
@@ -459,8 +466,7 @@ public final class PeerConnectionManager implements AutoCloseable {
         StunMessage check = CheckEnvelope.unwrap(datagram).orElse(null);
         if (check != null) {
             ConnectivityCheck.claimedSender(check, self)
-                    .map(node -> slot(id).peers().get(RelayFrame.bits(node)))
-                    .ifPresent(peer -> peer.onDirectMessage(check, socket, sender));
+                    .ifPresent(node -> dispatch(id, node, check, peer -> peer.onDirectMessage(check, socket, sender)));
         } else if (WireGuardMessageType.of(datagram) != WireGuardMessageType.NONE) {
             Optional.ofNullable(drained.get(Endpoint.of(sender)))
                     .ifPresent(peer -> peer.connection.onRelayedPacket(datagram));
@@ -469,12 +475,30 @@ public final class PeerConnectionManager implements AutoCloseable {
         }
     }
 
+    /** Passes a check to its sender's connection, if necessary after that has been created. */
+    private void dispatch(InterfaceSlot id, NodeId sender, StunMessage check, Consumer<Peer> handler) {
+        Supplier<Optional<Peer>> connection =
+                () -> Optional.ofNullable(slot(id).peers().get(RelayFrame.bits(sender)))
+                        .filter(peer -> peer.isCommitted);
+        connection.get().ifPresentOrElse(handler, () -> {
+            if (id == InterfaceSlot.MAIN && listener.onUnknownSender(sender, check)) {
+                heldChecks.add(sender, () -> connection.get().ifPresent(handler), UdpEventLoop.nowMillis());
+            }
+        });
+    }
+
     private final class RelayListener implements RelayClient.Listener {
         @Override
         public void onFrame(NodeId relay, ByteBuf frame) {
-            Peer peer = slot(RelayFrame.slot(frame)).peers().get(RelayFrame.node(frame));
-            if (peer != null) {
-                peer.onRelayedPayload(RelayFrame.payload(frame), relay);
+            InterfaceSlot id = RelayFrame.slot(frame);
+            long bits = RelayFrame.node(frame);
+            ByteBuf payload = RelayFrame.payload(frame);
+            StunMessage check = CheckEnvelope.unwrap(payload).orElse(null);
+            Peer peer = slot(id).peers().get(bits);
+            if (check != null) {
+                dispatch(id, NodeId.of(bits), check, sender -> sender.onRelayedMessage(check, relay));
+            } else if (peer != null) {
+                peer.connection.onRelayedPacket(payload);
             }
         }
 
@@ -551,7 +575,7 @@ public final class PeerConnectionManager implements AutoCloseable {
 
         void onDirectMessage(StunMessage message, UdpSocket socket, InetSocketAddress sender) {
             Endpoint endpoint = Endpoint.of(sender);
-            if (isCommitted && !endpoint.address().isLoopback()) {
+            if (!endpoint.address().isLoopback()) {
                 connection.onStunMessage(message, new NetworkPath.Direct(endpoint), (response, isFresh) -> {
                     if (isFresh) {
                         if (replySockets.size() == MAX_REPLY_SOCKETS) {
@@ -564,15 +588,10 @@ public final class PeerConnectionManager implements AutoCloseable {
             }
         }
 
-        void onRelayedPayload(ByteBuf payload, NodeId relay) {
-            StunMessage check = CheckEnvelope.unwrap(payload).orElse(null);
-            if (check == null) {
-                connection.onRelayedPacket(payload);
-            } else if (isCommitted) {
-                NetworkPath path = new NetworkPath.Relayed(relay);
-                connection.onStunMessage(
-                        check, path, (response, isFresh) -> sendToPeer(path, CheckEnvelope.wrap(response, 0)));
-            }
+        void onRelayedMessage(StunMessage check, NodeId relay) {
+            NetworkPath path = new NetworkPath.Relayed(relay);
+            connection.onStunMessage(
+                    check, path, (response, isFresh) -> sendToPeer(path, CheckEnvelope.wrap(response, 0)));
         }
 
         @Override

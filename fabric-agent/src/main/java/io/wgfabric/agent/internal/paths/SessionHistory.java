@@ -37,6 +37,11 @@ final class SessionHistory {
         return last != null && last.own().equals(own) && isUsable(last, now);
     }
 
+    boolean hasUsable(PublicKey peer, Instant now) {
+        PathReport.Session last = sessions.get(peer);
+        return last != null && isUsable(last, now);
+    }
+
     List<PathReport.Session> usable(Instant now) {
         sessions.values().removeIf(session -> !isUsable(session, now));
         return List.copyOf(sessions.values());

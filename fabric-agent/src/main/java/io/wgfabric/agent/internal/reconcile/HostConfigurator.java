@@ -5,6 +5,7 @@ import io.wgfabric.agent.internal.desired.DesiredTunnelStateFactory;
 import io.wgfabric.agent.internal.dns.DnsConfigurator;
 import io.wgfabric.agent.internal.firewall.DropReason;
 import io.wgfabric.agent.internal.firewall.FirewallAllowRules;
+import io.wgfabric.agent.internal.firewall.FirstPacketQueue;
 import io.wgfabric.agent.internal.firewall.ForwardingConfigurator;
 import io.wgfabric.agent.internal.firewall.HostInterfaces;
 import io.wgfabric.agent.internal.firewall.NftablesFirewall;
@@ -15,8 +16,8 @@ import io.wgfabric.agent.internal.firewall.PacketFilterStatus;
 import io.wgfabric.agent.internal.firewall.PortSharingRules;
 import io.wgfabric.agent.internal.firewall.SharedPorts;
 import io.wgfabric.agent.internal.host.HostNetwork;
+import io.wgfabric.agent.internal.host.PingProber;
 import io.wgfabric.agent.internal.host.PortSharing;
-import io.wgfabric.agent.internal.paths.PingProber;
 import io.wgfabric.agent.internal.settings.HostSettingsStore;
 import io.wgfabric.agent.internal.wireguard.RouteConfig;
 import io.wgfabric.api.common.NodeRole;
@@ -32,6 +33,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -49,6 +51,7 @@ public final class HostConfigurator implements HostNetwork {
     private final ForwardingConfigurator forwarding;
     private final @Nullable PacketFilter filter;
     private final @Nullable PortSharingRules portSharing;
+    private final Optional<FirstPacketQueue> packetQueue;
     private final Set<String> interfaces;
     private final DnsConfigurator dns;
 
@@ -82,6 +85,7 @@ public final class HostConfigurator implements HostNetwork {
         dns = new DnsConfigurator(identity, preferredManagers, firewall);
         filter = interfaceName == null ? null : new PacketFilter(firewall, interfaceName);
         portSharing = interfaceName == null ? null : new PortSharingRules(firewall, interfaceName);
+        packetQueue = Optional.ofNullable(interfaceName).map(name -> new FirstPacketQueue(firewall, name));
         meshExceptions = new FirewallAllowRules(
                 interfaceName == null ? Set.of() : WireGuardBackendFactory.interfaceNames(interfaceName));
         gatewayExceptions = new FirewallAllowRules(interfaces);
@@ -94,6 +98,7 @@ public final class HostConfigurator implements HostNetwork {
 
     @Override
     public void observe() {
+        packetQueue.ifPresent(FirstPacketQueue::observe);
         try {
             if (!interfaces.isEmpty()) {
                 host = HostInterfaces.read(interfaces);
@@ -155,6 +160,11 @@ public final class HostConfigurator implements HostNetwork {
     }
 
     @Override
+    public Optional<FirstPacketQueue> packetQueue() {
+        return packetQueue;
+    }
+
+    @Override
     public void applyLeakGuard(RouteConfig routeConfig) {
         exitDns = routeConfig.exitDns();
         leakGuard.apply(routeConfig);
@@ -192,6 +202,7 @@ public final class HostConfigurator implements HostNetwork {
         if (portSharing != null) {
             portSharing.remove();
         }
+        packetQueue.ifPresent(FirstPacketQueue::remove);
         dns.clear();
         gatewayExceptions.apply(List.of(), false);
     }
@@ -199,6 +210,7 @@ public final class HostConfigurator implements HostNetwork {
     @Override
     public void release() {
         firewall.release();
+        packetQueue.ifPresent(FirstPacketQueue::release);
         dns.release();
     }
 

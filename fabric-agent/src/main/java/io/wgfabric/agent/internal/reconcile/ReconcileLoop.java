@@ -428,7 +428,8 @@ public final class ReconcileLoop {
         int mtu = pass.isFull() ? MtuCalculator.mtu(netmap.mtu(), self.endpoints()) : netmap.mtu();
         var context = new DesiredTunnelStateFactory.LocalContext(
                 paths.selected(), paths.hub(), mtu, excluded, exit, pskCache::get);
-        DesiredWireGuardState desired = DesiredTunnelStateFactory.of(netmap, self, rotator.keys(), context);
+        DesiredWireGuardState desired = DesiredTunnelStateFactory.of(netmap, self, rotator.keys(), context)
+                .withOmittedPeers(paths.isLazy());
         return pass.isFull() ? networks.restrictToSupported(desired) : networks.restrictAsBefore(desired);
     }
 
@@ -466,7 +467,7 @@ public final class ReconcileLoop {
         ObservedWireGuardState actual = pass.actual();
         if (!pass.isFull()) {
             tunnel.apply(plan.changes());
-            paths.commit();
+            paths.commit(netmap);
             if (pass.affectsHost()) {
                 host.updateNames(netmap);
             }
@@ -488,7 +489,7 @@ public final class ReconcileLoop {
         }
         try {
             tunnel.apply(plan.changes());
-            paths.commit();
+            paths.commit(netmap);
             reporter.health().onBackendSuccess();
         } finally {
             applyLeakGuardAndRoutes(routeConfig);

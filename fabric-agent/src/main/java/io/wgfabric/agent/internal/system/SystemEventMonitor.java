@@ -19,8 +19,11 @@ import org.jspecify.annotations.Nullable;
 public final class SystemEventMonitor {
     private static final Logger LOGGER = System.getLogger(SystemEventMonitor.class.getName());
 
-    /** Shell code that kills the monitoring command when standard input closes. That happens when the JVM exits. */
-    private static final String KILL_ON_STDIN_EOF = " & monitor=$!; read -r _; kill \"$monitor\"";
+    /**
+     * Shell code that kills the monitoring command when standard input closes, which happens when the JVM exits. The shell
+     * closes its own output, so that the reader notices if the command dies.
+     */
+    private static final String KILL_ON_STDIN_EOF = " & monitor=$!; exec >&- 2>&-; read -r _; kill \"$monitor\"";
 
     private static final Duration MIN_RESTART_DELAY = Duration.ofMillis(500);
     private static final Duration MAX_RESTART_DELAY = Duration.ofMinutes(1);
@@ -89,6 +92,7 @@ public final class SystemEventMonitor {
     public void stop() {
         Process current = process;
         process = null;
+        wasStarted = false;
         if (current != null) {
             try {
                 current.getOutputStream().close();

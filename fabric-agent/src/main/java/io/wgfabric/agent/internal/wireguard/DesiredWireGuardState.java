@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  *     into the exit node table, which {@code PolicyRoutingRules} activates
  * @param mtu the MTU of both interfaces, 1280 to 65535 bytes; see {@link #DEFAULT_MTU}
  * @param peers the nodes that this node may reach; their node IDs, allowed IPs and keys must be unique
+ * @param omitsPeers whether further nodes may be reached, which get an entry only when they are used
  */
 public record DesiredWireGuardState(
         List<Address> addresses,
@@ -25,7 +26,8 @@ public record DesiredWireGuardState(
         int mtu,
         InterfaceKeyAndPort main,
         @Nullable InterfaceKeyAndPort spare,
-        List<DesiredPeer> peers) {
+        List<DesiredPeer> peers,
+        boolean omitsPeers) {
     /** The default interface MTU: Ethernet's 1500 bytes minus the 80-byte overhead of WireGuard over IPv6. */
     public static final int DEFAULT_MTU = 1420;
 
@@ -48,6 +50,21 @@ public record DesiredWireGuardState(
                     "two WireGuard interfaces cannot both listen on port " + main.listenPort());
         }
         requireDisjoint(peers, spare != null);
+    }
+
+    /** Creates a state that lists all peers. */
+    public DesiredWireGuardState(
+            List<Address> addresses,
+            List<Prefix> pools,
+            int mtu,
+            InterfaceKeyAndPort main,
+            @Nullable InterfaceKeyAndPort spare,
+            List<DesiredPeer> peers) {
+        this(addresses, pools, mtu, main, spare, peers, false);
+    }
+
+    public DesiredWireGuardState withOmittedPeers(boolean omits) {
+        return omits == omitsPeers ? this : new DesiredWireGuardState(addresses, pools, mtu, main, spare, peers, omits);
     }
 
     private static void requireDisjoint(List<DesiredPeer> peers, boolean hasSpare) {
@@ -80,7 +97,8 @@ public record DesiredWireGuardState(
                 mtu,
                 main,
                 spare,
-                peers.stream().map(DesiredPeer::withoutIpv6).toList());
+                peers.stream().map(DesiredPeer::withoutIpv6).toList(),
+                omitsPeers);
     }
 
     @Nullable InterfaceKeyAndPort slot(int slot) {

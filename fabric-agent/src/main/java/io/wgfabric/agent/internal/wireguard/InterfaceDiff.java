@@ -79,11 +79,11 @@ final class InterfaceDiff {
     }
 
     /**
-     * The spare interface lacks the peers whose longer prefixes take precedence on the main one. Their ranges are removed
-     * instead, or an exit node could send from the address of any node during its key rotation.
+     * An interface that lacks some peers, as the spare one does, also lacks their longer prefixes. Their ranges are removed
+     * instead, or an exit node could send from the address of any such node.
      */
     private Set<Prefix> allowedIps(DesiredPeer peer) {
-        return slot == ObservedWireGuardState.MAIN
+        return slot == ObservedWireGuardState.MAIN && !desired.omitsPeers()
                 ? peer.allowedIps()
                 : peer.allowedIps().stream()
                         .flatMap(prefix -> subtract(

@@ -86,7 +86,7 @@ class PacketFilterTest {
     }
 
     private static NftablesRuleset chain(String name, String rule) {
-        return new NftablesRuleset(Map.of(), Map.of(name, rule + "\n"));
+        return new NftablesRuleset(NftablesRuleset.INET, Map.of(), Map.of(name, rule + "\n"));
     }
 
     private static NftablesFirewall firewall(Node node) {

@@ -26,7 +26,7 @@ class IdleHeartbeatSuppressorTest {
         List<Integer> sent = new ArrayList<>();
         for (int beat = 1; beat <= count; beat++) {
             if (!suppressor.trySkip(1, 10, () -> heartbeat(1))) {
-                sent.add(suppressor.tryCopy() ? -beat : beat);
+                sent.add(suppressor.tryCopy(false) ? -beat : beat);
                 suppressor.recordSent();
                 if (idleAllowed) {
                     suppressor.enterIdle(1, heartbeat(1), quiet);
@@ -97,7 +97,7 @@ class IdleHeartbeatSuppressorTest {
                 if (suppressor.isPeriodStart(12)) {
                     runs.add(beat);
                 }
-                var unused = suppressor.tryCopy();
+                var unused = suppressor.tryCopy(false);
                 suppressor.recordSent();
                 suppressor.enterIdle(1, heartbeat(1), false);
             }
@@ -125,7 +125,7 @@ class IdleHeartbeatSuppressorTest {
         var fast = new IdleHeartbeatSuppressor(() -> timing);
         Heartbeat status = Heartbeat.builder(1, Revision.ZERO, Revision.ZERO, "0", "kernel")
                 .build();
-        while (!fast.tryCopy()) {
+        while (!fast.tryCopy(false)) {
             fast.recordSent();
         }
         fast.recordSent();
@@ -136,5 +136,11 @@ class IdleHeartbeatSuppressorTest {
             skipped++;
         }
         assertEquals(6, skipped);
+    }
+
+    @Test
+    void sparselyProbedNodeSendsEverySixtiethHeartbeat() {
+        suppressor.setSparse(true);
+        assertEquals(List.of(1, 2, -3, -63), sent(100, true, true));
     }
 }

@@ -136,7 +136,8 @@ class PeerStatsTest {
                         new PathReport.Connection(relay, PathPhase.RELAYED, relay, null, 0),
                         new PathReport.Connection(NodeId.of(4), PathPhase.UNREACHABLE, null, null, 0),
                         new PathReport.Connection(NodeId.of(5), PathPhase.CONNECTING, null, null, 0)),
-                List.of());
+                List.of(),
+                false);
 
         PeerStats stats =
                 PeerStats.of(netmapOf(1, prefixes("10.0.0.0/16"), members), member(9), null, report, actual, NOW);

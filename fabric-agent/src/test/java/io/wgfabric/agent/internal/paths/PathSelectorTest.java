@@ -3,6 +3,7 @@ package io.wgfabric.agent.internal.paths;
 import static io.wgfabric.agent.internal.TestFixtures.addresses;
 import static io.wgfabric.agent.internal.TestFixtures.netmapOf;
 import static io.wgfabric.agent.internal.TestFixtures.prefixes;
+import static io.wgfabric.agent.internal.paths.ConnectivityCheck.Purpose.DISCOVERY;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -14,6 +15,7 @@ import io.wgfabric.agent.internal.host.PortSharing;
 import io.wgfabric.agent.internal.wireguard.ObservedInterfaceState;
 import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
 import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
+import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
@@ -34,6 +36,7 @@ import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.peering.EndpointCandidates;
 import io.wgfabric.protocol.internal.peering.FixedTunnel;
+import io.wgfabric.protocol.internal.relay.StunMessage;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
@@ -69,6 +72,7 @@ final class PathSelectorTest implements PeerConnectionManager.Listener {
     private final CompletableFuture<NodeId> changed = new CompletableFuture<>();
     private final PeerConnectionManager connections;
     private volatile CompletableFuture<Boolean> listenerMayReturn = CompletableFuture.completedFuture(true);
+    private LazyPeers lazyPeers = new LazyPeers(Integer.MAX_VALUE);
     private PathSelector selector;
     private Instant now = START;
 
@@ -76,7 +80,7 @@ final class PathSelectorTest implements PeerConnectionManager.Listener {
         var client = new ControlPlaneClient(SSLContext.getDefault(), List.of("127.0.0.1:1"), null);
         var ports = new NodeEndpoints(List.of(), wireGuard.getLocalPort(), 1);
         connections = PeerConnectionManager.start(NodeId.of(3), ports, PortSharing.TRANSLATED, client, this);
-        selector = new PathSelector(connections, active, sessions);
+        selector = new PathSelector(connections, active, sessions, lazyPeers);
     }
 
     private static Member member(
@@ -132,6 +136,11 @@ final class PathSelectorTest implements PeerConnectionManager.Listener {
 
     @Override
     public void onRelayChange() {}
+
+    @Override
+    public boolean onUnknownSender(NodeId sender, StunMessage check) {
+        return false;
+    }
 
     private void session(Member peer, long bytes) {
         entries.put(peer.keys().main(), new ObservedPeerState(Set.of(), null, 0, now, bytes, bytes));
@@ -222,7 +231,7 @@ final class PathSelectorTest implements PeerConnectionManager.Listener {
         assertEquals(0, pathBetween(self, other).keepaliveSeconds());
 
         // A reboot keeps only the stored sessions.
-        selector = new PathSelector(connections, active, new SessionHistory(sessions.usable(now)));
+        selector = new PathSelector(connections, active, new SessionHistory(sessions.usable(now)), lazyPeers);
 
         entries.clear();
         assertEquals(FixedTunnel.KEEPALIVE_SECONDS, pathBetween(self, other).keepaliveSeconds());
@@ -301,5 +310,65 @@ final class PathSelectorTest implements PeerConnectionManager.Listener {
 
         assertEquals(expected, EndpointCandidates.toCheck(netmap, self, malicious, InterfaceSlot.MAIN));
         assertNull(FixedTunnel.of(netmap, self, malicious).endpoint());
+    }
+
+    @Test
+    void largeNetmapConfiguresAPlainPeerOnlyWhileItIsUsed() throws Exception {
+        Member self = peer(3, "127.0.0.3");
+        Member used = peer(4, "127.0.0.4");
+        Member manager = hub(1);
+        Netmap netmap = netmapOf(5, POOLS, List.of(manager, self, used, peer(5, "127.0.0.5")));
+        Address address = used.addresses().get(0);
+        lazyPeers = new LazyPeers(3);
+        selector = new PathSelector(connections, active, sessions, lazyPeers);
+        assertEquals(Set.of(manager.id()), select(netmap, self).keySet());
+
+        assertEquals(prefixes("10.9.0.3/32", "10.9.0.4/31"), lazyPeers.eligibleAddresses(netmap));
+
+        lazyPeers.request(address);
+        assertEquals(Set.of(used.id()), lazyPeers.takeRequested(netmap, now));
+        assertEquals(Set.of(manager.id(), used.id()), select(netmap, self).keySet());
+
+        now = now.plus(Duration.ofHours(1));
+        session(used, 0);
+        assertTrue(select(netmap, self).containsKey(used.id()));
+        assertTrue(lazyPeers.configuredAddresses(netmap).contains(address));
+
+        now = now.plus(Duration.ofHours(1));
+        assertTrue(select(netmap, self).containsKey(used.id()), "packets must be queued before the entry is removed");
+        assertFalse(lazyPeers.configuredAddresses(netmap).contains(address));
+        assertEquals(Set.of(manager.id()), select(netmap, self).keySet());
+
+        lazyPeers.markUnsupported();
+        assertEquals(3, select(netmap, self).size());
+    }
+
+    @Test
+    void onlyAnAuthenticCheckConfiguresItsSender() throws Exception {
+        Member self = peer(3, "127.0.0.3");
+        Member sender = peer(4, "127.0.0.4");
+        Netmap netmap = netmapOf(5, POOLS, List.of(self, sender));
+        lazyPeers = new LazyPeers(0);
+        lazyPeers.refresh(input(netmap, self), peer -> false);
+        Bytes key = ConnectivityCheck.deriveKey(OWN_KEY, sender.keys().main()).orElseThrow();
+
+        assertFalse(lazyPeers.request(sender.id(), signedWith(StunMessage.newTransaction(), DISCOVERY)));
+        assertFalse(lazyPeers.request(NodeId.of(9), signedWith(key, DISCOVERY)));
+        assertFalse(lazyPeers.request(sender.id(), signedWith(key, ConnectivityCheck.Purpose.ROUTINE)));
+        assertEquals(Set.of(), lazyPeers.takeRequested(netmap, now));
+        assertTrue(lazyPeers.request(sender.id(), signedWith(key, DISCOVERY)));
+        assertEquals(Set.of(sender.id()), lazyPeers.takeRequested(netmap, now));
+    }
+
+    private static StunMessage signedWith(Bytes key, ConnectivityCheck.Purpose purpose) {
+        var check = new ConnectivityCheck(
+                StunMessage.REQUEST,
+                StunMessage.newTransaction(),
+                ReplayGuard.Sequence.NONE,
+                ReplayGuard.Sequence.NONE,
+                purpose,
+                null,
+                false);
+        return StunMessage.parse(check.encode(NodeId.of(4), NodeId.of(3), key)).orElseThrow();
     }
 }

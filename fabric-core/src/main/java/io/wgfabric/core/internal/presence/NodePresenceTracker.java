@@ -10,6 +10,7 @@ import io.wgfabric.core.internal.presence.PresenceGossip.TunnelReportEntry;
 import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.wire.AgentlessDeviceStatus;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
+import io.wgfabric.protocol.internal.wire.KeepaliveMode;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -20,10 +21,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -73,10 +76,15 @@ public final class NodePresenceTracker {
         private static LastHeartbeat merged(LastHeartbeat a, LastHeartbeat b, Timing timing) {
             LastHeartbeat later = a.at.isBefore(b.at) ? b : a;
             LastHeartbeat earlier = a.at.isBefore(b.at) ? a : b;
-            boolean contiguous = !later.since.isAfter(earlier.at.plus(timing.offlineAfter()));
+            boolean contiguous = !later.since.isAfter(
+                    earlier.at.plus(earlier.isSparse() ? timing.sparseOfflineAfter() : timing.offlineAfter()));
             return contiguous && earlier.since.isBefore(later.since)
                     ? new LastHeartbeat(later.at, earlier.since, later.receivedBy, later.remoteAddress, later.heartbeat)
                     : later;
+        }
+
+        private boolean isSparse() {
+            return heartbeat.keepaliveMode() == KeepaliveMode.SPARSE;
         }
 
         /** Returns the heartbeat with its handshake ages as of a later time. An idle node rarely sends a new one. */
@@ -140,7 +148,7 @@ public final class NodePresenceTracker {
         this.timing = timing;
         confirmations = new SilenceConfirmations(timing);
         startedAt = clock.instant();
-        pairs = new TunnelStatusTable(startedAt, timing);
+        pairs = new TunnelStatusTable(timing);
     }
 
     public Timing timing() {
@@ -197,6 +205,9 @@ public final class NodePresenceTracker {
 
     private LastHeartbeat merge(NodeId node, LastHeartbeat latest) {
         missingSince.remove(node);
+        if (latest.heartbeat().hasOnlyIdleTunnels()) {
+            pairs.clear(node, latest.at());
+        }
         Heartbeat.ForwardingReport carrying = latest.heartbeat().forwarding();
         if (carrying != null) {
             for (AgentlessDeviceStatus report : carrying.devices()) {
@@ -230,7 +241,14 @@ public final class NodePresenceTracker {
         if (isOffline(node)) {
             return Status.OFFLINE;
         }
-        return seen && silence.compareTo(timing.suspectAfter()) < 0 ? Status.ONLINE : Status.SUSPECT;
+        return seen && silence.compareTo(suspectAfter(node)) < 0 ? Status.ONLINE : Status.SUSPECT;
+    }
+
+    /** Returns the silence after which a node is suspect. */
+    public Duration suspectAfter(NodeId node) {
+        return last(node).filter(LastHeartbeat::isSparse).isPresent()
+                ? timing.suspectAfter().plus(timing.sparseProbeInterval())
+                : timing.suspectAfter();
     }
 
     /** Like {@link #status(NodeId)}, for a node that may be a device. */
@@ -280,9 +298,7 @@ public final class NodePresenceTracker {
     /** Returns whether a continuing overload may still explain why a node is silent, so that it must not be removed. */
     public boolean mayBeShed(NodeId node) {
         return silence(node).compareTo(OverloadWindow.MAX_SILENCE_BEFORE_REMOVAL) < 0
-                && overloads.covers(
-                        silentSince(node).plus(timing.maxOfflineAfter()).plus(Timing.slack(clusterSize)),
-                        clock.instant());
+                && overloads.covers(silentSince(node).plus(timing.longestDeadline(clusterSize)), clock.instant());
     }
 
     /** Records that this manager delays or sheds new connections. The other managers learn of it by gossip. */
@@ -330,10 +346,15 @@ public final class NodePresenceTracker {
     public Duration deadline(NodeId node) {
         LastHeartbeat last = heartbeats.get(node);
         if (last == null) {
-            return timing.offlineAfter().plus(Timing.slack(clusterSize));
+            return clusterSize < Timing.LARGE_CLUSTER
+                    ? timing.offlineAfter().plus(Timing.slack(clusterSize))
+                    : timing.longestDeadline(clusterSize);
         }
         if (last.heartbeat().forwarding() != null) {
             return timing.failoverAfter();
+        }
+        if (last.isSparse()) {
+            return Timing.slack(clusterSize).plus(timing.sparseOfflineAfter());
         }
         return Timing.slack(clusterSize)
                 .plus(mayMissAnswer(node, last) ? timing.maxOfflineAfter() : timing.offlineAfter());
@@ -363,12 +384,15 @@ public final class NodePresenceTracker {
     }
 
     public void retain(Predicate<NodeId> isMember) {
-        heartbeats.keySet().removeIf(node -> !isMember.test(node));
-        pendingGossip.keySet().removeIf(node -> !isMember.test(node));
-        missingSince.keySet().removeIf(node -> !isMember.test(node));
-        pendingPairGossip.keySet().removeIf(node -> !isMember.test(node));
-        deviceSessions.keySet().removeIf(node -> !isMember.test(node));
-        pairs.retain(isMember);
+        Set<NodeId> departed = Stream.of(heartbeats.keySet(), missingSince.keySet(), deviceSessions.keySet())
+                .flatMap(Set::stream)
+                .filter(isMember.negate())
+                .collect(Collectors.toSet());
+        if (!departed.isEmpty()) {
+            Stream.of(heartbeats, pendingGossip, missingSince, pendingPairGossip, deviceSessions)
+                    .forEach(table -> table.keySet().removeAll(departed));
+            pairs.removeAll(departed);
+        }
         confirmations.expire(clock.instant());
     }
 
@@ -416,7 +440,7 @@ public final class NodePresenceTracker {
         heartbeats.forEach((node, last) -> {
             if (last.at().isAfter(from)
                     && !last.at().isAfter(until)
-                    && last.heartbeat().hasOnlyIdleTunnels()) {
+                    && last.heartbeat().keepaliveMode() == KeepaliveMode.IDLE) {
                 suspects.add(node);
             }
         });

@@ -6,132 +6,99 @@ import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 
-/**
- * Stores the latest reported status of every node's tunnels. Each heartbeat updates only some of them. The size is
- * quadratic in the node count, so nodes are mapped to indexes and each pair takes 18 bytes. Thread-safe.
- */
+/** Stores the latest reported status of the tunnels that are not idle. A heartbeat may update only some. Thread-safe. */
 final class TunnelStatusTable {
-    /** The most nodes whose tunnel reports are stored, which limits the table to 41 MB. */
-    static final int MAX_NODES = 1_500;
+    /** The most reports that are stored, which limits the table to about 40 MB. */
+    static final int MAX_REPORTS = 200_000;
 
-    /** The grace period for an overdue tunnel status report, in seconds. The old status is then discarded. */
-    private static final int STALE_MARGIN_SECONDS = 30;
+    /** Beyond half of the capacity, a node gets only this many reports, so that a few nodes cannot fill the table. */
+    static final int GUARANTEED_REPORTS = 10;
+
+    /** The grace period for an overdue report. The old status is then discarded. */
+    private static final Duration STALE_MARGIN = Duration.ofSeconds(30);
 
     /** The lifetime of a WireGuard session (REJECT_AFTER_TIME). An older handshake does not count. */
     private static final int SESSION_SECONDS = 180;
 
-    private static final int NONE = Integer.MIN_VALUE;
+    private record Report(Instant at, TunnelStatus status) {
+        TunnelStatus asOf(Instant now) {
+            if (status.via() != null) {
+                return new TunnelStatus(status.peer(), null, status.via(), status.transport(), status.mtu());
+            }
+            Long age = status.handshakeSeconds();
+            Long current = age == null || age > SESSION_SECONDS
+                    ? null
+                    : (Long) Math.max(0, age + Duration.between(at, now).toSeconds());
+            return TunnelStatus.direct(status.peer(), current).withMtu(status.mtu());
+        }
+    }
 
-    /** One node's tunnel status reports, indexed by peer. Times are in seconds since the table was created. */
+    /** One node's reports. */
     private static final class Row {
-        private int[] reportedAt = {};
-        private int[] handshake = {};
-        private int[] via = {};
-        private short[] mtu = {};
-        private TunnelStatus.@Nullable Transport[] transport = {};
-        private int lastReportAt = NONE;
-
-        void ensureCapacity(int index) {
-            int oldSize = reportedAt.length;
-            if (index >= oldSize) {
-                int size = Math.min(MAX_NODES, Math.max(index + 1, 2 * oldSize));
-                reportedAt = Arrays.copyOf(reportedAt, size);
-                handshake = Arrays.copyOf(handshake, size);
-                via = Arrays.copyOf(via, size);
-                mtu = Arrays.copyOf(mtu, size);
-                transport = Arrays.copyOf(transport, size);
-                Arrays.fill(reportedAt, oldSize, size, NONE);
-            }
-        }
-
-        /**
-         * Returns the time before which this node's tunnel reports count as stale. They should have been resent
-         * twice by now.
-         */
-        long staleBefore(Timing timing) {
-            long pairs = Arrays.stream(reportedAt).filter(at -> at != NONE).count();
-            long heartbeats = 1 + pairs / (Heartbeat.MAX_TUNNELS - 1);
-            return (long) lastReportAt
-                    - STALE_MARGIN_SECONDS
-                    - 2 * heartbeats * timing.activeHeartbeatInterval().toSeconds();
-        }
-
-        void clear(int index) {
-            for (int i = 0; i < reportedAt.length; i++) {
-                if (i == index || via[i] == index) {
-                    reportedAt[i] = NONE;
-                }
-            }
-        }
+        final SortedMap<NodeId, Report> byPeer = new TreeMap<>();
+        Instant updatedAt = Instant.MIN;
     }
 
-    private final Instant origin;
     private final Timing timing;
-    private final Map<NodeId, Integer> indexes = new HashMap<>();
-    private final List<@Nullable NodeId> nodes = new ArrayList<>();
-    private final List<Row> rows = new ArrayList<>();
+    private final Map<NodeId, Row> rows = new HashMap<>();
+    private int size;
 
-    TunnelStatusTable(Instant origin, Timing timing) {
+    TunnelStatusTable(Timing timing) {
         this.timing = timing;
-        this.origin = origin;
-    }
-
-    /** Stores a node's tunnel reports. Unknown peers are ignored, so that a sender cannot fill the table. */
-    synchronized void record(NodeId node, Instant at, List<TunnelStatus> reports, Predicate<NodeId> isKnown) {
-        int index = indexOf(node);
-        if (index == NONE) {
-            return;
-        }
-        Row row = rows.get(index);
-        int now = seconds(at);
-        row.lastReportAt = Math.max(row.lastReportAt, now);
-        for (TunnelStatus report : reports) {
-            NodeId via = report.via();
-            boolean valid = isKnown.test(report.peer()) && (via == null || isKnown.test(via));
-            int other = valid ? indexOf(report.peer()) : NONE;
-            int relay = valid && via != null ? indexOf(via) : NONE;
-            if (other == NONE || (via != null && relay == NONE)) {
-                continue;
-            }
-            row.ensureCapacity(other);
-            if (row.reportedAt[other] <= now) {
-                Long ageSeconds = report.handshakeSeconds();
-                row.reportedAt[other] = now;
-                row.handshake[other] =
-                        ageSeconds == null || ageSeconds > SESSION_SECONDS ? NONE : (int) (now - ageSeconds);
-                row.via[other] = relay;
-                row.mtu[other] = (short) report.mtu();
-                row.transport[other] = report.transport();
-            }
-        }
     }
 
     /**
-     * Stores the reports in a node's heartbeat. Tunnels that {@link Heartbeat#tunnels} would have listed have
-     * gone idle, and are removed.
+     * Stores the reports in a node's heartbeat. Tunnels that {@link Heartbeat#tunnels} would have listed have gone idle, and
+     * are removed. Unknown peers are ignored, so that a sender cannot fill the table.
      */
     synchronized void replace(NodeId node, Instant at, List<TunnelStatus> reports, Predicate<NodeId> isKnown) {
-        int index = indexOf(node);
-        if (index == NONE || seconds(at) < rows.get(index).lastReportAt) {
+        Row row = rows.computeIfAbsent(node, key -> new Row());
+        if (at.isBefore(row.updatedAt)) {
             return;
         }
-        int[] reportedAt = rows.get(index).reportedAt;
-        for (int other = 0; other < reportedAt.length; other++) {
-            NodeId peer = reportedAt[other] == NONE ? null : nodes.get(other);
-            if (peer != null && covers(reports, peer)) {
-                reportedAt[other] = NONE;
+        row.updatedAt = at;
+        // Each of the other reports should have been sent again twice by now.
+        long heartbeats = 1L + row.byPeer.size() / (Heartbeat.MAX_TUNNELS - 1);
+        Instant stale =
+                at.minus(STALE_MARGIN).minus(timing.activeHeartbeatInterval().multipliedBy(2 * heartbeats));
+        remove(
+                row,
+                report -> report.at().isBefore(stale)
+                        || covers(reports, report.status().peer()));
+        for (TunnelStatus status : reports) {
+            int capacity = row.byPeer.size() < GUARANTEED_REPORTS ? MAX_REPORTS : MAX_REPORTS / 2;
+            if (size < capacity
+                    && namesOnly(status, isKnown)
+                    && row.byPeer.put(status.peer(), new Report(at, status)) == null) {
+                size++;
             }
         }
-        record(node, at, reports, isKnown);
+    }
+
+    /** Removes the reports of a node whose tunnels have all gone idle. */
+    synchronized void clear(NodeId node, Instant at) {
+        if (rows.containsKey(node)) {
+            replace(node, at, List.of(), peer -> true);
+        }
+    }
+
+    private static boolean namesOnly(TunnelStatus status, Predicate<NodeId> nodes) {
+        return nodes.test(status.peer()) && (status.via() == null || nodes.test(status.via()));
+    }
+
+    private void remove(Row row, Predicate<Report> filter) {
+        size -= row.byPeer.size();
+        row.byPeer.values().removeIf(filter);
+        size += row.byPeer.size();
     }
 
     private static boolean covers(List<TunnelStatus> reports, NodeId peer) {
@@ -145,68 +112,19 @@ final class TunnelStatusTable {
         return first.compareTo(last) <= 0 ? fromFirst && upToLast : fromFirst || upToLast;
     }
 
-    /** Returns a node's tunnel status reports, sorted by peer ID. Handshake ages are relative to {@code at}. */
+    /** Returns a node's reports, sorted by peer ID. Handshake ages are relative to {@code at}. */
     synchronized List<TunnelStatus> reportsOf(NodeId node, Instant at) {
-        Integer index = indexes.get(node);
-        if (index == null) {
-            return List.of();
-        }
-        Row row = rows.get(index);
-        long cutoff = row.staleBefore(timing);
-        long now = seconds(at);
-        List<TunnelStatus> reports = new ArrayList<>();
-        for (int other = 0; other < row.reportedAt.length; other++) {
-            NodeId peer = row.reportedAt[other] != NONE && row.reportedAt[other] >= cutoff ? nodes.get(other) : null;
-            if (peer == null) {
-                continue;
-            }
-            NodeId via = row.via[other] == NONE ? null : nodes.get(row.via[other]);
-            Long ageSeconds = row.handshake[other] == NONE ? null : Math.max(0, now - row.handshake[other]);
-            reports.add(
-                    via != null
-                            ? new TunnelStatus(peer, null, via, row.transport[other], row.mtu[other])
-                            : TunnelStatus.direct(peer, ageSeconds).withMtu(row.mtu[other]));
-        }
-        reports.sort(Comparator.comparing(TunnelStatus::peer));
-        return reports;
+        return Stream.ofNullable(rows.get(node))
+                .flatMap(row -> row.byPeer.values().stream())
+                .map(report -> report.asOf(at))
+                .toList();
     }
 
-    /** Removes nodes that are no longer members, and all reports about them. */
-    synchronized void retain(Predicate<NodeId> isMember) {
-        for (int index = 0; index < nodes.size(); index++) {
-            NodeId node = nodes.get(index);
-            if (node != null && !isMember.test(node)) {
-                indexes.remove(node);
-                nodes.set(index, null);
-                rows.set(index, new Row());
-                for (Row row : rows) {
-                    row.clear(index);
-                }
-            }
-        }
-    }
-
-    private int indexOf(NodeId node) {
-        Integer index = indexes.get(node);
-        if (index != null) {
-            return index;
-        }
-        int free = nodes.indexOf(null);
-        if (free < 0 && nodes.size() == MAX_NODES) {
-            return NONE;
-        }
-        if (free < 0) {
-            free = nodes.size();
-            nodes.add(node);
-            rows.add(new Row());
-        } else {
-            nodes.set(free, node);
-        }
-        indexes.put(node, free);
-        return free;
-    }
-
-    private int seconds(Instant at) {
-        return (int) Duration.between(origin, at).toSeconds();
+    /** Removes the reports of and about nodes that have left the cluster. */
+    synchronized void removeAll(Set<NodeId> departed) {
+        rows.forEach((node, row) -> remove(
+                row,
+                report -> departed.contains(node) || !namesOnly(report.status(), Predicate.not(departed::contains))));
+        rows.keySet().removeAll(departed);
     }
 }

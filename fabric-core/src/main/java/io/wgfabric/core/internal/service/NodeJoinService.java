@@ -72,7 +72,7 @@ public final class NodeJoinService {
     private final Function<FabricStateView, Bytes> sealingKey;
     private final InstantSource clock;
     private final Predicate<NodeId> isSilent;
-    private final Duration replacementTimeout;
+    private final Timing timing;
 
     public NodeJoinService(
             FabricStateReplica fabric,
@@ -90,7 +90,7 @@ public final class NodeJoinService {
         this.sealingKey = sealingKey;
         this.clock = clock;
         this.isSilent = isSilent;
-        replacementTimeout = timing.maxOfflineAfter().plusSeconds(2);
+        this.timing = timing;
     }
 
     /**
@@ -134,8 +134,9 @@ public final class NodeJoinService {
                         requestId,
                         command,
                         clock.instant()
-                                .plus(replacementTimeout)
-                                .plus(Timing.slack(fabric.view().nodes().size())))
+                                .plusSeconds(2)
+                                .plus(timing.longestDeadline(
+                                        fabric.view().nodes().size())))
                 .thenCompose(
                         ignored -> admit(actor, requestId, command, () -> commit(actor, requestId, command, tlsKey)))
                 .whenComplete((response, failure) -> logResult(actor, requestId, response, failure));

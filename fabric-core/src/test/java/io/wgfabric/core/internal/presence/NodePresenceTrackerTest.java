@@ -360,4 +360,22 @@ class NodePresenceTrackerTest {
         now = now.plus(Timing.DEFAULT.offlineAfter());
         assertEquals(Status.OFFLINE, presence.status(NODE));
     }
+
+    @Test
+    void sparselyProbedNodeOutlastsOneLostAnswer() {
+        Instant start = now;
+        presence.recordHeartbeat(
+                NODE,
+                heartbeat(1).toBuilder().tunnels(List.of()).sparseProbes(true).build());
+        Duration interval = Timing.DEFAULT.sparseProbeInterval().plus(Timing.PROBE_MARGIN);
+        now = now.plus(interval);
+        assertEquals(Status.ONLINE, presence.status(NODE));
+        now = now.plus(interval);
+        assertEquals(Status.SUSPECT, presence.status(NODE));
+
+        presence.confirmAlive(NODE, Duration.ZERO);
+        assertEquals(start, presence.last(NODE).orElseThrow().since());
+        now = now.plus(Timing.DEFAULT.sparseOfflineAfter());
+        assertEquals(Status.OFFLINE, presence.status(NODE));
+    }
 }

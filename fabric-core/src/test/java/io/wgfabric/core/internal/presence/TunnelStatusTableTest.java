@@ -15,6 +15,7 @@ import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
@@ -24,7 +25,7 @@ class TunnelStatusTableTest {
     private static final NodeId HUB = NodeId.of(9);
 
     private Instant now = Instant.parse("2026-01-01T00:00:00Z");
-    private final TunnelStatusTable table = new TunnelStatusTable(now, Timing.DEFAULT);
+    private final TunnelStatusTable table = new TunnelStatusTable(Timing.DEFAULT);
 
     private static Heartbeat heartbeat(TunnelStatus... pairs) {
         return Heartbeat.builder(1, new Revision(1), new Revision(1), "1", "test")
@@ -33,20 +34,26 @@ class TunnelStatusTableTest {
     }
 
     private void report(NodeId node, TunnelStatus... reports) {
-        table.record(node, now, List.of(reports), id -> true);
+        table.replace(node, now, List.of(reports), id -> true);
     }
 
     @Test
     void mergesPartialReportsAndAgesHandshakes() {
         report(ONE, direct(TWO, 10L), viaHub(NodeId.of(3), HUB));
         now = now.plusSeconds(3);
-        report(ONE, direct(NodeId.of(4), null));
+        report(ONE, fullPage(4));
         now = now.plusSeconds(2);
 
         assertEquals(
-                List.of(direct(TWO, 15L), viaHub(NodeId.of(3), HUB), direct(NodeId.of(4), null)),
-                table.reportsOf(ONE, now));
+                List.of(direct(TWO, 15L), viaHub(NodeId.of(3), HUB), direct(NodeId.of(4), 3L)),
+                table.reportsOf(ONE, now).subList(0, 3));
         assertEquals(List.of(), table.reportsOf(TWO, now), "a peer that sent no reports must have none");
+    }
+
+    private static TunnelStatus[] fullPage(long firstPeer) {
+        return LongStream.range(firstPeer, firstPeer + Heartbeat.MAX_TUNNELS)
+                .mapToObj(peer -> direct(NodeId.of(peer), 1L))
+                .toArray(TunnelStatus[]::new);
     }
 
     @Test
@@ -54,7 +61,7 @@ class TunnelStatusTableTest {
         Instant before = now;
         now = now.plusSeconds(6);
         report(ONE, viaHub(TWO, HUB));
-        table.record(ONE, before, List.of(direct(TWO, 1L)), id -> true);
+        table.replace(ONE, before, List.of(direct(TWO, 1L)), id -> true);
 
         assertEquals(List.of(viaHub(TWO, HUB)), table.reportsOf(ONE, now));
     }
@@ -65,24 +72,23 @@ class TunnelStatusTableTest {
         Instant muchLater = now.plusSeconds(600);
         assertEquals(2, table.reportsOf(ONE, muchLater).size(), "a silent node's last reports must be retained");
         now = now.plusSeconds(600);
-        report(ONE, direct(HUB, 1L));
-
-        assertEquals(List.of(direct(HUB, 1L)), table.reportsOf(ONE, now));
+        report(ONE, fullPage(9));
+        assertEquals(List.of(fullPage(9)), table.reportsOf(ONE, now));
     }
 
     @Test
     void ignoresReportsAboutUnknownNodes() {
         List<TunnelStatus> reports = List.of(direct(TWO, 1L), viaHub(HUB, TWO), direct(HUB, 2L));
-        table.record(ONE, now, reports, HUB::equals);
+        table.replace(ONE, now, reports, HUB::equals);
 
         assertEquals(List.of(direct(HUB, 2L)), table.reportsOf(ONE, now));
     }
 
     @Test
-    void reusedIndexDoesNotInheritReports() {
+    void forgetsReportsOfAndAboutDepartedNodes() {
         report(ONE, direct(TWO, 1L), viaHub(HUB, TWO));
         report(TWO, direct(ONE, 1L));
-        table.retain(node -> !node.equals(TWO));
+        table.removeAll(Set.of(TWO));
         NodeId next = NodeId.of(5);
         report(next);
 
@@ -94,15 +100,19 @@ class TunnelStatusTableTest {
     }
 
     @Test
-    void ignoresNodesBeyondCapacity() {
-        for (long number = 0; number <= TunnelStatusTable.MAX_NODES; number++) {
-            report(NodeId.of(number), direct(NodeId.of(number + 1), 1L));
-        }
+    void sharesItsCapacityAmongManyNodes() {
+        TunnelStatus[] page = fullPage(0);
+        List<NodeId> nodes = LongStream.range(0, 30_000).mapToObj(NodeId::of).toList();
+        nodes.forEach(node -> report(node, page));
+
         assertEquals(
-                1,
-                table.reportsOf(NodeId.of(TunnelStatusTable.MAX_NODES - 2), now).size());
+                TunnelStatusTable.GUARANTEED_REPORTS,
+                table.reportsOf(nodes.get(10_000), now).size());
         assertEquals(
-                0, table.reportsOf(NodeId.of(TunnelStatusTable.MAX_NODES), now).size());
+                TunnelStatusTable.MAX_REPORTS,
+                nodes.stream()
+                        .mapToInt(node -> table.reportsOf(node, now).size())
+                        .sum());
     }
 
     @Test

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 
 /** REST endpoints that report and probe the tunnels between nodes. The data comes from the nodes, not from a quorum. */
 final class NodeConnectivityResource {
-    /** Maximum number of nodes per page. In a mesh of 1,500 nodes, a full page is 4 MB. */
+    /** Maximum number of nodes per page. If each has 1,500 active peers, a full page is 4 MB. */
     static final int MAX_NODES = 100;
 
     /** The largest mesh whose hidden pairs are listed, because their number is quadratic. The web UI draws no more. */
@@ -54,7 +54,8 @@ final class NodeConnectivityResource {
     void listForMesh(RestExchange exchange) {
         support.respondToRead(exchange, read -> {
             FabricStateView view = read.view();
-            List<Node> nodes = view.nodes().stream().filter(node -> !node.isDevice()).toList();
+            List<Node> nodes =
+                    view.nodes().stream().filter(node -> !node.isDevice()).toList();
             Function<Node, NodeTunnelReports> row = node -> new NodeTunnelReports(
                     node.id(),
                     activePairs(view, node),

@@ -107,7 +107,7 @@ final class NodeInfoMapper {
                         ? new NodeStatus(status, silentSince, "no heartbeat yet", null)
                         : new NodeStatus(
                                 status,
-                                silentSince.plus(presence.timing().suspectAfter()),
+                                silentSince.plus(presence.suspectAfter(node.id())),
                                 silenceMessage(presence, node),
                                 receivedBy);
             case OFFLINE ->

@@ -32,6 +32,7 @@ import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import io.wgfabric.protocol.internal.FeatureLevels;
+import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
 import io.wgfabric.protocol.internal.ratelimit.RateLimiter;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
@@ -130,11 +131,17 @@ final class NodeResource {
 
         HeartbeatResponse.MonitoringAssignment monitoring = null;
         boolean probed = false;
+        boolean isSparse = false;
 
         if (exchange.caller() instanceof ApiCallerIdentity.Member member) {
             NodeId node = member.node().id();
 
-            Heartbeat heartbeat = exchange.parseBody(Heartbeat.class);
+            Heartbeat received = exchange.parseBody(Heartbeat.class);
+            // Other nodes depend on managers, hubs and routers, so their failure must be noticed soon.
+            Heartbeat heartbeat = member.node().isRouter() || RouteFailoverPlanner.mayNeedMonitoring(member.node())
+                    ? received.toBuilder().sparseProbes(false).build()
+                    : received;
+            isSparse = heartbeat.keepaliveMode() == KeepaliveMode.SPARSE;
             requireSupportedAgent(member, heartbeat);
             monitoring = new RouteFailoverPlanner(context.fabric().view(), context.presence())
                     .monitoringFor(member.node(), !support.isLeaderless());
@@ -158,17 +165,20 @@ final class NodeResource {
             // Subnet routers and gateways receive monitoring assignments only in heartbeat responses.
             probed = member.node().isActive()
                     && !RouteFailoverPlanner.mayNeedMonitoring(member.node())
-                    && broadcaster.requestProbes(
-                            node, heartbeat.hasOnlyIdleTunnels() ? KeepaliveMode.IDLE : KeepaliveMode.ACTIVE);
+                    && broadcaster.requestProbes(node, heartbeat.keepaliveMode());
             // A TLS handshake for each heartbeat of an idle node would cost more than all the rest.
+            Timing timing = context.presence().timing();
             exchange.request()
                     .connection()
-                    .keepOpenFor(context.presence().timing().idleHeartbeatInterval());
+                    .keepOpenFor(isSparse ? timing.sparseHeartbeatInterval() : timing.idleHeartbeatInterval());
         }
         exchange.sendJson(
                 200,
                 new HeartbeatResponse(
-                        monitoring, probed, context.fabric().view().nodes().size()));
+                        monitoring,
+                        probed,
+                        context.fabric().view().nodes().size(),
+                        (probed && isSparse) ? true : null));
     }
 
     /**

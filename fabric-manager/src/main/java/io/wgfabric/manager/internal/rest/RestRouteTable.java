@@ -405,9 +405,8 @@ final class RestRouteTable {
                         .returns(ApiResponses.MeshResponse.class),
                 route(GET, "/v1/mesh/tunnels", pairs::listForMesh, VIEWER, MANAGER)
                         .named(ApiTag.MESH, "listTunnelReports")
-                        .describedAs(
-                                "Lists each node's tunnels that are not idle, in compact form, ordered by node ID."
-                                        + " Devices are omitted.")
+                        .describedAs("Lists each node's tunnels that are not idle, in compact form, ordered by node ID."
+                                + " Devices are omitted.")
                         .returnsPage(ApiResponses.NodeTunnelReports.class, NodeConnectivityResource.MAX_NODES),
                 route(PUT, "/v1/mesh", mesh::update, ADMIN)
                         .named(ApiTag.MESH, "setMeshSettings")

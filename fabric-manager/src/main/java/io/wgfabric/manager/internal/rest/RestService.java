@@ -50,9 +50,9 @@ public final class RestService implements RequestHandler, AutoCloseable {
             "Content-Security-Policy",
             "default-src 'none'; frame-ancestors 'none'");
 
-    /** The maximum number of open watch streams. At 32 KiB each, they fill at most half of the heap. */
+    /** The maximum number of open watch streams. At 32 KiB each, they fill at most two thirds of the heap. */
     public static final int MAX_STREAMS =
-            (int) Math.min(Integer.MAX_VALUE / 2, Runtime.getRuntime().maxMemory() / 2 / (32 << 10));
+            (int) Math.min(Integer.MAX_VALUE / 2, Runtime.getRuntime().maxMemory() / 3 * 2 / (32 << 10));
 
     /**
      * The URL paths that are exempt from the per-IP rate limit. Otherwise one client could block them for others at the

@@ -1,5 +1,6 @@
 package io.wgfabric.manager.internal.server;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -79,7 +80,10 @@ class BackupRestorerTest extends ClusterTestBase {
             TestCluster.issueToken(first, NodeRole.PEER, 1);
         }
         TestPeer postBackupPeer = cluster.joinPeer("later", first);
-        Netmap lastOldNetmap = peer.syncNetmap();
+        Netmap lastOldNetmap = await().until(
+                        peer::syncNetmap,
+                        netmap -> netmap.members().stream()
+                                .anyMatch(member -> member.name().text().equals("later")));
         ServerSettings oldSettings = ManagerServer.settings(cluster.dataDirectory("m1"));
         String oldEpochNetmap = TestPeer.signNetmap(first, backupKey(), lastOldNetmap, 1, new Revision(5_000));
         second.close();

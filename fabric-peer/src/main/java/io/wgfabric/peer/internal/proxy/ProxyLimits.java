@@ -14,7 +14,7 @@ final class ProxyLimits {
     private static final int HEAP_BYTES =
             (int) Math.max(MIN_HEAP_BYTES, Math.min(Runtime.getRuntime().maxMemory() - AGENT_BYTES, MAX_HEAP_BYTES));
 
-    /** The TCP clients of one server: about 1,300 in a heap of 80 MiB, and at most 8,192. Each has two threads. */
+    /** The TCP clients of one server: about 2,400 in a heap of 128 MiB, and at most 8,192. Each has two threads. */
     static final int MAX_SESSIONS = HEAP_BYTES / (48 << 10);
 
     static final int SMALL_BUFFER_BYTES = 4 << 10;

@@ -1,6 +1,7 @@
 package io.wgfabric.protocol.internal.client;
 
 import io.wgfabric.api.ApiProblemType;
+import io.wgfabric.api.common.NodeName;
 import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.system.SchedulingDelay;
@@ -22,8 +23,10 @@ import java.nio.charset.StandardCharsets;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -50,7 +53,7 @@ public final class ControlPlaneClient implements AutoCloseable {
     /** How long a call is retried while managers are temporarily unable to commit. Longer than an election takes. */
     private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(6);
 
-    private static final Duration LONG_RETRY_TIMEOUT = Duration.ofMinutes(1);
+    private static final Duration LONG_RETRY_TIMEOUT = Duration.ofSeconds(90);
 
     /**
      * The response header that lists all manager addresses. Operators receive it, as comma-separated {@code HOST:PORT}
@@ -183,6 +186,14 @@ public final class ControlPlaneClient implements AutoCloseable {
         managers.setUnderlay(newManagers);
     }
 
+    /** Returns the managers in an order that is specific to a node, so that nodes spread evenly, also in a failover. */
+    public static List<String> orderFor(NodeName node, List<String> managers) {
+        return managers.stream()
+                .sorted(Comparator.comparingLong(
+                        manager -> new SplittableRandom((node + " " + manager).hashCode()).nextLong()))
+                .toList();
+    }
+
     public List<String> managers() {
         return managers.underlay();
     }
@@ -216,7 +227,7 @@ public final class ControlPlaneClient implements AutoCloseable {
     }
 
     /**
-     * Sends a request with up to a minute of retries. It retries while managers accept the request but do not respond,
+     * Sends a request with up to 90 s of retries. It retries while managers accept the request but do not respond,
      * or have no quorum. Overloaded managers can take longer to elect a leader than {@link #call} waits.
      */
     public <T> T callWithLongRetry(String method, String path, Object body, Class<T> responseType, String requestId) {

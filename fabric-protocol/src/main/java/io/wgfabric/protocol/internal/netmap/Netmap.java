@@ -615,10 +615,16 @@ public record Netmap(
     }
 
     public Optional<Member> member(NodeId id) {
-        for (Member member : members) {
-            if (member.id().equals(id)) {
-                return Optional.of(member);
+        int low = 0;
+        int high = members.size();
+        while (low < high) {
+            int middle = (low + high) >>> 1;
+            int order = members.get(middle).id().compareTo(id);
+            if (order == 0) {
+                return Optional.of(members.get(middle));
             }
+            low = order < 0 ? middle + 1 : low;
+            high = order < 0 ? high : middle;
         }
         return Optional.empty();
     }

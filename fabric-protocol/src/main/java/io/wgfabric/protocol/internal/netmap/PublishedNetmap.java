@@ -6,6 +6,7 @@ import io.wgfabric.api.common.StateVersion;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -17,14 +18,17 @@ import org.jspecify.annotations.Nullable;
  * A manager's latest signed netmap, stored as a full base netmap followed by deltas. Immutable; signed data is shared
  * between instances.
  *
- * <p>Each change is signed as a delta, and a new base is signed once the deltas outgrow the old one. Signing cost is
- * thus proportional to the change, and a new node downloads at most twice the netmap's size. Deltas older than the base
+ * <p>Each change is signed as a delta, and a new base is signed once the deltas outgrow the old one or become too
+ * many. A new node thus downloads at most twice the netmap's size. Deltas older than the base
  * are retained for lagging nodes while all deltas together are no larger than the base.
  *
  * <p>A netmap for a single node keeps no base and few deltas, because there can be one for every node of the cluster.
  */
 public final class PublishedNetmap {
     private static final int MAX_UNSHARED_DELTA_BYTES = 2 << 10;
+
+    /** A new node verifies each delta after the base, and computes a digest over all members for each. */
+    private static final int MAX_DELTAS_SINCE_BASE = 64;
 
     /** The most catch-up deltas that are cached. Nodes that lag have mostly missed the same changes. */
     private static final int MAX_CATCH_UP_DELTAS = 8;
@@ -123,11 +127,11 @@ public final class PublishedNetmap {
             return new PublishedNetmap(
                     next, signer, null, netmap.revision(), newestWithin(appended, MAX_UNSHARED_DELTA_BYTES));
         }
-        long bytesSinceBase = appended.stream()
+        LongSummaryStatistics sinceBase = appended.stream()
                 .filter(entry -> baseRevision.isBefore(entry.revision()))
                 .mapToLong(entry -> entry.line().length)
-                .sum();
-        return bytesSinceBase > base.length()
+                .summaryStatistics();
+        return sinceBase.getSum() > base.length() || sinceBase.getCount() > MAX_DELTAS_SINCE_BASE
                 ? rebase(next, signer, appended)
                 : new PublishedNetmap(next, signer, base, baseRevision, newestWithin(appended, base.length()));
     }

@@ -207,7 +207,10 @@ public final class JoinClient {
             throws IOException {
         InstantSource clock = InstantSource.system();
         PinnedTrustManager trust = new PinnedTrustManager(token.cluster(), token.pin(), clock);
-        List<String> managers = Stream.concat(options.managers().stream(), token.managers().stream())
+        List<String> listed = options.role() == NodeRole.PEER
+                ? ControlPlaneClient.orderFor(options.name(), token.managers())
+                : token.managers();
+        List<String> managers = Stream.concat(options.managers().stream(), listed.stream())
                 .distinct()
                 .toList();
         KeyPair tls = store.pendingTlsKeys();

@@ -25,6 +25,9 @@ public final class NetmapCacheFile {
     /** Smaller netmaps are counted as this many bytes. This avoids frequent rewrites of small files. */
     private static final long MIN_BASE_BYTES = 16 << 10;
 
+    /** This many deltas count as a full netmap however small they are, because a start computes a digest for each. */
+    private static final double DELTAS_PER_BASE = 500;
+
     private final NodeDataDirectory directory;
     private Map<SignedNetmap, VerifiedNetmap> verifiedAtJoin = Map.of();
 
@@ -32,6 +35,7 @@ public final class NetmapCacheFile {
     private long baseLength;
 
     private long validLength;
+    private int deltaCount;
 
     NetmapCacheFile(NodeDataDirectory directory) {
         this.directory = directory;
@@ -84,7 +88,11 @@ public final class NetmapCacheFile {
      */
     public synchronized void markValidPrefix(SignedNetmap netmap) {
         baseLength = netmap.base().length() + 1L;
-        validLength = serialize(netmap).length;
+        deltaCount = netmap.deltas().size();
+        validLength = baseLength
+                + netmap.deltas().stream()
+                        .mapToLong(delta -> delta.getBytes(StandardCharsets.UTF_8).length + 1L)
+                        .sum();
     }
 
     private static byte[] serialize(SignedNetmap netmap) {
@@ -112,6 +120,7 @@ public final class NetmapCacheFile {
                     "cannot write " + directory.resolve(NodeDataFileName.NETMAP) + ": " + e.getMessage(), e);
         }
         validLength += bytes.limit();
+        deltaCount++;
     }
 
     /** Caches the netmap that was verified during the join. An agent in this process then need not verify it again. */
@@ -125,9 +134,13 @@ public final class NetmapCacheFile {
         return verified;
     }
 
-    /** Returns the total size of the deltas as a multiple of the full netmap's size. */
+    /** Returns the cost of the deltas as a multiple of that of the full netmap, by their size or their number. */
     public synchronized double deltaRatio() {
-        return baseLength == 0 ? 0 : (double) (validLength - baseLength) / Math.max(baseLength, MIN_BASE_BYTES);
+        return baseLength == 0
+                ? 0
+                : Math.max(
+                        (double) (validLength - baseLength) / Math.max(baseLength, MIN_BASE_BYTES),
+                        deltaCount / DELTAS_PER_BASE);
     }
 
     /** Returns the latest netmap version that this node has ever accepted. */

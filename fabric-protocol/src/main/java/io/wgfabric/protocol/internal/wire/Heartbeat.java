@@ -31,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param digest the digest of the applied netmap, equal on all nodes with that netmap; null if the node has none, or is
  *     about to apply a newer one
  * @param rejectedNetmaps the number of netmaps rejected since the agent started
+ * @param sparseProbes true if the node is idle in a large cluster, and is probed less often; otherwise null
  * @param pendingHandshakes the peers whose pending handshakes are all that prevents convergence on the applied
  *     revision; null if something else prevents it or there are more than {@link #MAX_PENDING_HANDSHAKES}
  * @param tunnels reports on the tunnels that are not idle: all of them, or else {@link #MAX_TUNNELS} that are
@@ -57,6 +58,7 @@ public record Heartbeat(
         int caGeneration,
         @Nullable Bytes digest,
         long rejectedNetmaps,
+        @Nullable Boolean sparseProbes,
         @Nullable List<NodeId> pendingHandshakes,
         @Nullable List<TunnelStatus> tunnels,
         @Nullable String filterError,
@@ -174,6 +176,14 @@ public record Heartbeat(
         return tunnels != null && tunnels.isEmpty();
     }
 
+    /** Returns how the node's watch stream should be probed. */
+    public KeepaliveMode keepaliveMode() {
+        if (!hasOnlyIdleTunnels()) {
+            return KeepaliveMode.ACTIVE;
+        }
+        return Boolean.TRUE.equals(sparseProbes) ? KeepaliveMode.SPARSE : KeepaliveMode.IDLE;
+    }
+
     /** Returns whether two heartbeats differ at most in the revisions and digest of the netmap. */
     public boolean equalsIgnoringNetmap(Heartbeat other) {
         return other.equals(toBuilder()
@@ -225,6 +235,7 @@ public record Heartbeat(
                 .caGeneration(caGeneration)
                 .digest(digest)
                 .rejectedNetmaps(rejectedNetmaps)
+                .sparseProbes(Boolean.TRUE.equals(sparseProbes))
                 .pendingHandshakes(pendingHandshakes)
                 .tunnels(tunnels)
                 .filterError(filterError)
@@ -251,6 +262,7 @@ public record Heartbeat(
         private int caGeneration;
         private @Nullable Bytes digest;
         private long rejectedNetmaps;
+        private boolean sparseProbes;
         private @Nullable List<NodeId> pendingHandshakes;
         private @Nullable List<TunnelStatus> tunnels;
         private @Nullable String filterError;
@@ -308,6 +320,11 @@ public record Heartbeat(
             return this;
         }
 
+        public Builder sparseProbes(boolean value) {
+            sparseProbes = value;
+            return this;
+        }
+
         public Builder pendingHandshakes(@Nullable List<NodeId> value) {
             pendingHandshakes = value;
             return this;
@@ -361,6 +378,7 @@ public record Heartbeat(
                     caGeneration,
                     digest,
                     rejectedNetmaps,
+                    sparseProbes ? true : null,
                     pendingHandshakes,
                     tunnels,
                     filterError,

@@ -13,11 +13,14 @@ import org.jspecify.annotations.Nullable;
  * @param probed whether probes of the node's watch stream now show that it is alive, so that it may skip unchanged
  *     heartbeats
  * @param clusterSize the number of nodes, by which agents pace their reports; a netmap may list only a few of them
+ * @param sparse true if the manager has granted the sparse probes that the node asked for, and with them a longer heartbeat
+ *     interval; otherwise null
  */
 public record HeartbeatResponse(
         @Nullable MonitoringAssignment monitoring,
         boolean probed,
-        @Nullable Integer clusterSize) {
+        @Nullable Integer clusterSize,
+        @Nullable Boolean sparse) {
     /**
      * A manager's instruction to a node to monitor routes for failover. The node then sends a heartbeat with a {@link
      * Heartbeat.ForwardingReport} at the shorter interval for failover.

@@ -16,7 +16,10 @@ public enum KeepaliveMode {
     /** The node is probed, and has an active tunnel. */
     ACTIVE,
     /** The node is probed less often. It has no active tunnel, so its failure affects no traffic. */
-    IDLE;
+    IDLE,
+
+    /** The node is idle in a {@linkplain Timing#LARGE_CLUSTER large cluster}, where probes are most of a manager's work. */
+    SPARSE;
 
     private final String line = "{\"ping\":\"" + name().toLowerCase(Locale.ROOT) + "\"}";
 
@@ -36,6 +39,7 @@ public enum KeepaliveMode {
             case BASIC -> timing.keepaliveInterval();
             case ACTIVE -> timing.activeProbeInterval();
             case IDLE -> timing.idleProbeInterval();
+            case SPARSE -> timing.sparseProbeInterval();
         };
     }
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.api.common.NodeName;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -14,6 +15,9 @@ import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -138,5 +142,14 @@ class ControlPlaneClientTest {
             clientThread.join();
             connections.remove(0).close();
         }
+    }
+
+    @Test
+    void nodesSpreadEvenlyOverAllFailoverOrders() {
+        List<String> all = List.of("m1:7443", "m2:7443", "m3:7443");
+        Map<List<String>, Long> counts = IntStream.range(0, 6_000)
+                .mapToObj(index -> ControlPlaneClient.orderFor(new NodeName("web-" + index), all))
+                .collect(Collectors.groupingBy(order -> order, Collectors.counting()));
+        counts.values().forEach(count -> assertEquals(1_000, count.doubleValue(), 150));
     }
 }

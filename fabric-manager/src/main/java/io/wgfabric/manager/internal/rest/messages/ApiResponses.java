@@ -47,7 +47,10 @@ public final class ApiResponses {
      * @param hidden the nodes that the access policy hides from this node; absent if there are more than 150 nodes.
      *     Devices are neither listed nor counted
      */
-    public record NodeTunnelReports(NodeId node, List<TunnelStatus> tunnels, @Nullable List<NodeId> hidden) {}
+    public record NodeTunnelReports(
+            NodeId node,
+            List<TunnelStatus> tunnels,
+            @Nullable List<NodeId> hidden) {}
 
     /**
      * The history of the access policy.

@@ -202,7 +202,9 @@ public final class NetmapStream {
         boolean probing = prober.tick(now, onAlive);
         KeepaliveMode mode = prober.mode(now);
         synchronized (this) {
-            if (writing || (!probing && now - progressNanos < announcedSilence.toNanos())) {
+            // The node must learn of a shorter interval at once, because its deadline is already shorter.
+            boolean isShorter = mode.interval(timing).compareTo(announcedSilence) < 0;
+            if (writing || (!probing && !isShorter && now - progressNanos < announcedSilence.toNanos())) {
                 return;
             }
             announcedSilence = mode.interval(timing);

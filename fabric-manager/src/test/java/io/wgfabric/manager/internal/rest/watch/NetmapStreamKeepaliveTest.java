@@ -77,4 +77,12 @@ class NetmapStreamKeepaliveTest {
         advanceSeconds(Duration.ofMinutes(5).toSeconds());
         assertEquals(100, aliveAtSeconds.get(aliveAtSeconds.size() - 1));
     }
+
+    @Test
+    void sparseProbesKeepTheirInterval() {
+        assertFalse(prober.renewLease(KeepaliveMode.SPARSE, now));
+        advanceSeconds(100);
+        assertEquals(24, aliveAtSeconds.get(3) - aliveAtSeconds.get(2));
+        assertTrue(prober.renewLease(KeepaliveMode.SPARSE, now));
+    }
 }

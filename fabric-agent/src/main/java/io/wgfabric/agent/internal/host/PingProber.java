@@ -1,4 +1,4 @@
-package io.wgfabric.agent.internal.paths;
+package io.wgfabric.agent.internal.host;
 
 import io.wgfabric.api.net.Address;
 import java.io.IOException;
