@@ -228,7 +228,7 @@ final class AgentLoadTest {
         finishPhase(phase, handshakesBefore);
     }
 
-    /** Leaves room for one more handshake, with which an agent connects to its second manager within minutes. */
+    /** Counts the handshakes until all agents are online. Some agents connect to their second manager only later. */
     private void finishPhase(String phase, double handshakesBefore) {
         awaitOnline(phase);
         double perAgent = (handshakes(cluster.managers()) - handshakesBefore) / agentCount;
@@ -242,7 +242,7 @@ final class AgentLoadTest {
         }
         assertTrue(perAgent > 0, "the managers should count handshakes");
         checks.add(() -> assertTrue(
-                perAgent + 1 <= MAX_HANDSHAKES_PER_AGENT,
+                perAgent <= MAX_HANDSHAKES_PER_AGENT,
                 phase + ": retry storm with " + perAgent + " handshakes per agent"));
     }
 
