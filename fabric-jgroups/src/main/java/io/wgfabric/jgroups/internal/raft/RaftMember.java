@@ -270,8 +270,9 @@ public final class RaftMember {
             election.tick();
             fetcher.tick();
             snapshots.tick();
-            publishStatus();
+            // This comes first, so that a caller who sees no leader in the status cannot have a command sent to one.
             proposals.update(storage.termAt(raft.commitIndex()), raft.currentTerm(), raft.leader() != null);
+            publishStatus();
             reads.tick();
             voterChanges.tick();
         }
