@@ -41,7 +41,8 @@ public final class HeartbeatSender {
     public HeartbeatResponse send(Heartbeat status, long stream, @Nullable Heartbeat idleStatus, boolean quiet) {
         hasFailed = true;
         boolean isLarge = client.clusterSize() >= Timing.LARGE_CLUSTER;
-        Heartbeat heartbeat = status.toBuilder().sparseProbes(isLarge && quiet).build();
+        boolean asksForSparse = isLarge && quiet;
+        Heartbeat heartbeat = status.toBuilder().sparseProbes(asksForSparse).build();
         ControlPlaneException outage = client.streamConnectFailure();
         // A router that missed a few heartbeats would lose its routes, and there are few routers.
         boolean canWait = heartbeat.forwarding() == null;
@@ -50,15 +51,27 @@ public final class HeartbeatSender {
         }
         Duration timeout = Timing.RESPONSE_TIMEOUT.plus(canWait ? Timing.slack(client.clusterSize()) : Duration.ZERO);
         // Only the manager that serves the stream can let this node go idle.
-        ControlPlaneClient target = stream != 0 && idleStatus != null ? client.preferringStreamManager() : client;
+        ControlPlaneClient target = client;
+        if (stream != 0 && idleStatus != null) {
+            // A node with a long deadline leaves failover to its stream. Trying another manager would cost a TLS
+            // handshake.
+            target = asksForSparse ? client.forStreamManager() : client.preferringStreamManager();
+        }
         if (suppressor.tryCopy(isLarge && canWait)) {
             client.sendToSecondary(suppressor.count() / SECONDARY_ROTATION_PERIOD, PATH, heartbeat, timeout);
         }
         suppressor.recordSent();
-        HeartbeatResponse response = target.call("POST", PATH, heartbeat, HeartbeatResponse.class, timeout);
+        HeartbeatResponse response;
+        try {
+            response = target.call("POST", PATH, heartbeat, HeartbeatResponse.class, timeout);
+            suppressor.setSparse(Boolean.TRUE.equals(response.sparse()));
+        } finally {
+            if (asksForSparse && idleStatus != null) {
+                suppressor.replaceSparseProbes(stream, idleStatus);
+            }
+        }
         hasFailed = false;
         client.setClusterSize(Objects.requireNonNullElse(response.clusterSize(), 0));
-        suppressor.setSparse(Boolean.TRUE.equals(response.sparse()));
         if (response.probed() && idleStatus != null) {
             suppressor.enterIdle(stream, idleStatus, quiet);
         }

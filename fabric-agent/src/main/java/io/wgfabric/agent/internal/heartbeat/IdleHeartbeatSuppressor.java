@@ -34,8 +34,8 @@ public final class IdleHeartbeatSuppressor {
     /** The number of the last heartbeat that the node could have skipped. */
     private int lastIdle;
 
-    /** Whether the node had no active tunnel when it began to skip heartbeats. */
-    private boolean quiet;
+    /** The longest time between two heartbeats while the status is unchanged. */
+    private Duration maxInterval = Duration.ZERO;
 
     /** The status sent in the last heartbeat. Null if the manager did not allow skipping heartbeats. */
     private @Nullable Heartbeat lastStatus;
@@ -56,8 +56,11 @@ public final class IdleHeartbeatSuppressor {
     }
 
     private long idlePeriod() {
-        return period(
-                isSparse ? timing.get().sparseHeartbeatInterval() : timing.get().idleHeartbeatInterval());
+        return period(idleInterval());
+    }
+
+    private Duration idleInterval() {
+        return isSparse ? timing.get().sparseHeartbeatInterval() : timing.get().idleHeartbeatInterval();
     }
 
     void setSparse(boolean sparse) {
@@ -75,7 +78,7 @@ public final class IdleHeartbeatSuppressor {
         if (lastStatus == null
                 || (lastCopy == 0 && clusterSize < Timing.LARGE_CLUSTER)
                 || openStream != stream
-                || skipped + 1 >= (quiet ? idlePeriod() : period(timing.get().activeHeartbeatInterval()))
+                || skipped + 1 >= period(maxInterval)
                 || count + 1 - lastCopy >= idlePeriod()) {
             return false;
         }
@@ -138,9 +141,21 @@ public final class IdleHeartbeatSuppressor {
      * @param quiet whether this node has no active tunnel
      */
     public void enterIdle(long openStream, Heartbeat status, boolean quiet) {
-        this.quiet = quiet;
+        maxInterval = quiet ? idleInterval() : timing.get().activeHeartbeatInterval();
         stream = openStream;
         lastStatus = openStream == 0 ? null : status;
+    }
+
+    /**
+     * Sends unchanged heartbeats only as often as sparse probes would come, if the managers apply the deadline for those. When
+     * probes or heartbeats fail because managers are busy, thousands of nodes at the normal interval would keep them busy.
+     */
+    void replaceSparseProbes(long openStream, Heartbeat status) {
+        if (isSparse) {
+            maxInterval = timing.get().sparseProbeInterval();
+            stream = openStream;
+            lastStatus = status;
+        }
     }
 
     public boolean isIdle() {

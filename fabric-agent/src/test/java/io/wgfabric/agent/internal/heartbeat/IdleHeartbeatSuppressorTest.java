@@ -143,4 +143,19 @@ class IdleHeartbeatSuppressorTest {
         suppressor.setSparse(true);
         assertEquals(List.of(1, 2, -3, -63), sent(100, true, true));
     }
+
+    @Test
+    void unprobedNodeSlowsDownOnlyIfItHasTheSparseDeadline() {
+        suppressor.recordSent();
+        suppressor.replaceSparseProbes(1, heartbeat(1));
+        assertFalse(suppressor.trySkip(1, 1_000, () -> heartbeat(1)));
+
+        suppressor.setSparse(true);
+        suppressor.replaceSparseProbes(1, heartbeat(1));
+
+        assertFalse(suppressor.trySkip(2, 1_000, () -> heartbeat(1)), "a new stream needs a heartbeat");
+        for (int beat = 1; beat <= 4; beat++) {
+            assertEquals(beat < 4, suppressor.trySkip(1, 1_000, () -> heartbeat(1)), "heartbeat " + beat);
+        }
+    }
 }

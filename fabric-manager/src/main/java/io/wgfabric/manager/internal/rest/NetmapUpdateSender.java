@@ -451,7 +451,9 @@ public final class NetmapUpdateSender implements AutoCloseable {
         if (context.fabric().log().status().leader() != null) {
             leaderSeenNanos = now;
         }
-        return now - leaderSeenNanos >= LEADERLESS_TIMEOUT.toNanos()
+        // Thousands of agents that reconnect would delay the election further.
+        Duration slack = Timing.slack(context.fabric().view().nodes().size());
+        return now - leaderSeenNanos >= LEADERLESS_TIMEOUT.plus(slack).toNanos()
                 ? "this manager knows of no Raft leader; try another manager"
                 : null;
     }

@@ -175,10 +175,7 @@ final class NodeResource {
         exchange.sendJson(
                 200,
                 new HeartbeatResponse(
-                        monitoring,
-                        probed,
-                        context.fabric().view().nodes().size(),
-                        (probed && isSparse) ? true : null));
+                        monitoring, probed, context.fabric().view().nodes().size(), isSparse ? true : null));
     }
 
     /**

@@ -534,6 +534,13 @@ public final class ControlPlaneClient implements AutoCloseable {
                 : forManagers(Stream.concat(Stream.of(manager), listed.stream()).toList());
     }
 
+    /** Like {@link #preferringStreamManager}, but tries no other manager if the stream uses a listed underlay address. */
+    public ControlPlaneClient forStreamManager() {
+        String manager = streamManager;
+        ControlPlaneClient preferring = preferringStreamManager();
+        return managers.underlay().contains(manager) ? forManagers(manager) : preferring;
+    }
+
     /**
      * Starts a binary request to one manager, without retries or a time limit. It uses HTTP/1.1 and thus a connection of
      * its own, so that bulk data cannot delay other requests. May block while it resolves the manager's name.

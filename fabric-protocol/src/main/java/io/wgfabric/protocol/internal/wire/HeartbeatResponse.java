@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  * @param probed whether probes of the node's watch stream now show that it is alive, so that it may skip unchanged
  *     heartbeats
  * @param clusterSize the number of nodes, by which agents pace their reports; a netmap may list only a few of them
- * @param sparse true if the manager has granted the sparse probes that the node asked for, and with them a longer heartbeat
- *     interval; otherwise null
+ * @param sparse true if the manager has granted the sparse probes that the node asked for, and with them a longer
+ *     deadline and heartbeat interval; otherwise null
  */
 public record HeartbeatResponse(
         @Nullable MonitoringAssignment monitoring,
