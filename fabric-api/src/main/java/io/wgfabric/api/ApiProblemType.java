@@ -11,6 +11,8 @@ public enum ApiProblemType {
     /** The node awaits an operator's approval. */
     NODE_PENDING,
     NODE_QUARANTINED,
+    /** The node has no access until its owner signs in again. */
+    NODE_EXPIRED,
     /** Two hosts claim the same node identity. */
     NODE_IN_TWO_PLACES,
     /** The agent's feature level is lower than the oldest that the manager supports. */

@@ -60,6 +60,7 @@ public record CommandRejection(Reason reason, Message detail) {
          */
         SIGNING_KEY_OUTDATED(Category.CONFLICT),
         OPERATOR_UNKNOWN(Category.NOT_FOUND),
+        USER_UNKNOWN(Category.NOT_FOUND),
         /** An API account with this ID or name already exists. */
         OPERATOR_EXISTS(Category.CONFLICT),
         LAST_ADMIN(Category.CONFLICT),

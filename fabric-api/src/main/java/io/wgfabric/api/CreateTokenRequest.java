@@ -27,6 +27,9 @@ import org.jspecify.annotations.Nullable;
  * @param graceSeconds how long ephemeral nodes may be offline before they are removed; defaults to
  *     5 minutes
  * @param name the name that the joining node gets, whatever name it asks for; null to let the node choose
+ * @param description a note on the purpose of the token, of at most 256 characters
+ * @param owner the name of the local user who owns the nodes that join; the user is created if necessary
+ * @param groups the owner's groups, which also apply to the owner's existing nodes; absent to leave them unchanged
  */
 public record CreateTokenRequest(
         @TextOf(NodeRole.class) String role,
@@ -38,13 +41,17 @@ public record CreateTokenRequest(
         @Nullable Instant notBefore,
         @Nullable Boolean needsApproval,
         @Nullable Long graceSeconds,
-        @Nullable NodeName name) {
+        @Nullable NodeName name,
+        @Nullable String description,
+        @Nullable String owner,
+        @Nullable List<String> groups) {
 
     /**
      * Returns a request for a join token that is valid immediately. It allows {@code uses} joins; 0 means unlimited.
      */
     public static CreateTokenRequest of(NodeRole role, Duration ttl, int uses) {
-        return new CreateTokenRequest(role.text(), ttl.toSeconds(), uses, null, null, null, null, null, null, null);
+        return new CreateTokenRequest(
+                role.text(), ttl.toSeconds(), uses, null, null, null, null, null, null, null, null, null, null);
     }
 
     /** Returns a builder for a join token request. By default, the token admits one peer and lasts one hour. */
@@ -56,7 +63,19 @@ public record CreateTokenRequest(
         List<String> allTags = Stream.concat(Stream.ofNullable(tags).flatMap(List::stream), Stream.of(tag))
                 .toList();
         return new CreateTokenRequest(
-                role, ttlSeconds, uses, allTags, address, ephemeral, notBefore, needsApproval, graceSeconds, name);
+                role,
+                ttlSeconds,
+                uses,
+                allTags,
+                address,
+                ephemeral,
+                notBefore,
+                needsApproval,
+                graceSeconds,
+                name,
+                description,
+                owner,
+                groups);
     }
 
     /** Builds a join token request. Values are validated when the token is issued. */
@@ -70,6 +89,9 @@ public record CreateTokenRequest(
         private @Nullable Boolean needsApproval;
         private @Nullable Long graceSeconds;
         private @Nullable NodeName name;
+        private @Nullable String description;
+        private @Nullable String owner;
+        private @Nullable List<String> groups;
 
         private Builder() {}
 
@@ -141,6 +163,24 @@ public record CreateTokenRequest(
             return this;
         }
 
+        /** Sets a note on the purpose of the token. */
+        public Builder description(String text) {
+            description = text;
+            return this;
+        }
+
+        /** Makes the joining nodes belong to a local user. Choose a name that never changes, such as your own user ID. */
+        public Builder owner(String userName) {
+            owner = userName;
+            return this;
+        }
+
+        /** Replaces the groups of the {@link #owner}, also for the nodes that have already joined. */
+        public Builder groups(String... ownerGroups) {
+            groups = List.of(ownerGroups);
+            return this;
+        }
+
         public CreateTokenRequest build() {
             return new CreateTokenRequest(
                     role.text(),
@@ -152,7 +192,10 @@ public record CreateTokenRequest(
                     notBefore,
                     needsApproval,
                     graceSeconds,
-                    name);
+                    name,
+                    description,
+                    owner,
+                    groups);
         }
     }
 }

@@ -7,6 +7,7 @@ import io.wgfabric.api.common.TextEnum;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.schema.TextOf;
 import io.wgfabric.api.net.Address;
+import io.wgfabric.api.security.Provenance;
 import java.time.Instant;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +31,8 @@ import org.jspecify.annotations.Nullable;
  * @param needsApproval whether joining nodes await an operator's approval
  * @param graceSeconds how long ephemeral nodes may be offline before they are removed; absent for the default
  * @param name the name that the token assigns; absent if nodes choose their own
+ * @param owner the ID of the user who owns the nodes that join; absent if they have no owner
+ * @param provenance who created the token and why, and when a node last joined with it
  */
 public record TokenInfo(
         TokenId id,
@@ -47,7 +50,9 @@ public record TokenInfo(
         SortedSet<NodeId> nodes,
         boolean needsApproval,
         @Nullable Long graceSeconds,
-        @Nullable NodeName name) {
+        @Nullable NodeName name,
+        @Nullable String owner,
+        Provenance provenance) {
     /** Whether a join token can be used now, and if not, why. */
     public enum State implements TextEnum {
         VALID,

@@ -10,7 +10,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.internal.command.Command;
-import io.wgfabric.core.internal.state.InternalCommand;
+import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
 import io.wgfabric.protocol.internal.codec.Json;
 import java.nio.file.Files;

@@ -15,7 +15,7 @@ import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.internal.state.Topology;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.internal.state.InternalCommand;
+import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.manager.internal.rest.messages.ApiResponses;
 import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
 import java.nio.file.Files;

@@ -14,7 +14,7 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.core.internal.command.Command;
-import io.wgfabric.core.internal.state.InternalCommand;
+import io.wgfabric.core.internal.command.InternalCommand;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;

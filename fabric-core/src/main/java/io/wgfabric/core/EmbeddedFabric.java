@@ -58,6 +58,9 @@ public interface EmbeddedFabric extends AutoCloseable {
     /** Returns the API for nodes: approval, quarantine, tags and removal. */
     Membership nodes();
 
+    /** Returns the API for the users who own nodes. */
+    UserDirectory users();
+
     /** Returns the API for the access policy. */
     PolicyStore policy();
 

@@ -89,6 +89,16 @@ public interface Membership {
     CompletionStage<NodeSummary> setTags(
             Actor actor, RequestId request, NodeId node, Set<String> tags, @Nullable String ifMatch);
 
+    /**
+     * Gives a node a tag for a limited time. When it ends, the connections that only the tag allowed are cut. Repeating the call
+     * replaces the expiry. Rejected if the node has the tag permanently.
+     *
+     * @param duration from 1 second to 366 days
+     * @param reason a note for the audit log, of 1 to {@value ClusterLimits#MAX_REASON_LENGTH} characters
+     */
+    CompletionStage<NodeSummary> grantTag(
+            Actor actor, RequestId request, NodeId node, String tag, Duration duration, String reason);
+
     /** Sets whether a node forwards traffic between other nodes. A hub needs a reachable endpoint. */
     CompletionStage<NodeSummary> setHub(Actor actor, RequestId request, NodeId node, boolean hub);
 
@@ -129,7 +139,8 @@ public interface Membership {
      *
      * @param reason a note for the audit log, of at most {@value ClusterLimits#MAX_REASON_LENGTH} characters; empty
      *     for the default
-     * @param keepToken false to also revoke the node's join token, so that the node cannot join again
+     * @param keepToken false to also revoke the node's join token, so that the node cannot join again. An enrollment link
+     *     for several devices always stays valid, because other people depend on it
      */
     CompletionStage<Void> remove(Actor actor, RequestId request, NodeId node, String reason, boolean keepToken);
 

@@ -21,7 +21,7 @@ public interface TokenIssuer {
     /** Issues a join token. See {@link EmbeddedFabric} for request IDs and errors. */
     CompletionStage<IssuedToken> issue(Actor actor, RequestId request, CreateTokenRequest spec);
 
-    /** Returns the join tokens, ordered by ID, without their secret text. */
+    /** Returns the join tokens that operators and applications have created, ordered by ID, without their secret text. */
     CompletionStage<List<TokenInfo>> list();
 
     /**

@@ -26,6 +26,7 @@ import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.core.internal.manager.LeaderControlLoop;
@@ -35,7 +36,6 @@ import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.replica.ReplicatedStateView;
 import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
 import io.wgfabric.core.internal.service.NodeJoinService;
-import io.wgfabric.core.internal.state.InternalCommand;
 import io.wgfabric.protocol.internal.FeatureLevels;
 import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.crypto.Certificates;
@@ -290,8 +290,9 @@ class EmbeddedFabricTest {
 
     @Test
     void removesOfflineEphemeralNode() {
-        var token =
-                issue("ephemeral", new CreateTokenRequest("peer", null, 0, null, null, true, null, null, null, null));
+        var token = issue(
+                "ephemeral",
+                new CreateTokenRequest("peer", null, 0, null, null, true, null, null, null, null, null, null, null));
         JoinResponse online = join(request(token.text(), "stays", "j1"));
         JoinResponse offline = join(request(token.text(), "goes", "j2"));
         controller.tick();

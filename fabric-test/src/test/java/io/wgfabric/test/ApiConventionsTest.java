@@ -105,7 +105,8 @@ final class ApiConventionsTest extends InMemoryFabricTestBase {
 
     @Test
     void invalidTokenRequestIsRejectedLikeACommand() {
-        var spec = new CreateTokenRequest("king", null, null, null, null, null, null, null, null, null);
+        var spec =
+                new CreateTokenRequest("king", null, null, null, null, null, null, null, null, null, null, null, null);
         assertRejected(Reason.INVALID, "role", fabric.tokens().issue(SHOP, newRequestId(), spec));
     }
 

@@ -104,5 +104,29 @@ public final class ClusterLimits {
     /** The longest configurable expiry period for an agentless WireGuard client, such as a phone. */
     public static final Duration MAX_DEVICE_TTL = Duration.ofDays(3660);
 
+    /** The maximum number of users, including removed ones. At the limit, the one that was removed first is deleted. */
+    public static final int MAX_USERS = 20_000;
+
+    /** The maximum length of a user's name, in characters. */
+    public static final int MAX_USER_NAME_LENGTH = 64;
+
+    /** The maximum number of groups of a user. */
+    public static final int MAX_USER_GROUPS = 500;
+
+    /** The maximum number of nodes that a user has approved, but that have not joined yet. */
+    public static final int MAX_OPEN_ENROLLMENTS = 10;
+
+    /** The time that a node has to join after its owner has approved it. */
+    public static final Duration ENROLLMENT_TTL = Duration.ofMinutes(15);
+
+    /** The maximum number of join rules. */
+    public static final int MAX_JOIN_RULES = 100;
+
+    /** The maximum number of JWTs per join rule that have a node or have not expired. They are tracked to refuse a replay. */
+    public static final int MAX_JWTS_PER_RULE = 10_000;
+
+    /** The longest lifetime of a temporary tag, of an operator credential that expires, and of a user's node. */
+    public static final Duration MAX_GRANT_DURATION = Duration.ofDays(366);
+
     private ClusterLimits() {}
 }

@@ -34,6 +34,59 @@ public enum MessageCode {
     HINT_ASK_FOR_NAMED_TOKEN(
             "choose another name, or ask for a token for this one: fabric token create --role %s --name %s"),
 
+    // Users
+    USER_NOT_FOUND("user not found; see 'fabric user list'"),
+    USER_NAME_INVALID(
+            "a user name must be 1 to %s printable ASCII characters without spaces, and must not look like a user ID"),
+    USER_NAME_TAKEN("the name %s belongs to another user; rename that user first with 'fabric user rename'"),
+    USER_GROUPS_INVALID("a user can be in at most %s groups, each named with 1 to 256 printable characters"),
+    USER_LIMIT_REACHED("the cluster has reached its limit of %s users; remove one with 'fabric user remove'"),
+    USER_NOT_LOCAL(
+            "user %s belongs to the identity provider, which decides the groups; the user adds nodes with 'fabric peer join --login'"),
+    USER_IS_REMOVED(
+            "user %s was removed from this cluster; an admin can allow the user again with: fabric user restore %s"),
+    USER_NODES_DISABLED("users of this identity provider cannot own nodes; an admin must set signIn.nodes"),
+    USER_NOT_CONFIRMED(
+            "the identity provider no longer confirms user %s, because the account is disabled or its session has ended"),
+    USER_IN_NO_NODE_GROUP("user %s is in no group that may own nodes (signIn.nodes.groups)"),
+    USER_NODE_LIMIT_REACHED("user %s has reached the limit of %s nodes; remove one on the page 'My devices'"),
+    USER_ENROLLMENT_LIMIT_REACHED("%s approved nodes have not joined yet; try again in %s minutes"),
+    USER_SESSION_REPLACED("the user has signed in again or was removed"),
+    USER_WITH_GROUPS("user %s, groups %s"),
+    USER_RENAMED("renamed user %s to %s"),
+    USER_REMOVED("user %s: %s items removed, %s nodes quarantined, %s items kept"),
+    REFRESH_TOKEN_INVALID("the identity provider's refresh token is too long"),
+    REFRESH_TOKENS_STORED("stored the new refresh tokens of %s users"),
+    REMOVED_BY_OWNER("removed by its owner"),
+    OWNER_REMOVED("its owner %s was removed"),
+    CREATOR_REMOVED("user %s, who admitted it, was removed"),
+    OWNER_CONFIRMED("its owner was confirmed"),
+    OWNER_INVALID("only peers and devices can have an owner, and groups need an owner"),
+    SIGN_IN_EXPIRED("the sign-in of its owner %s has expired"),
+    SIGN_IN_RENEWED("%s of user %s, until %s"),
+    NODE_IS_EXPIRED("node %s has expired; its owner must run 'fabric peer login' on it"),
+    NOT_EXPIRED("it has not expired, or its expiry has changed"),
+    WITH_OWNER("%s, owner %s"),
+
+    // Join rules and other grants of access
+    JOIN_RULES_INVALID("there can be at most %s join rules, and their names must differ"),
+    JOIN_RULES_SET("join rules %s"),
+    JOIN_RULE_CHANGED("join rule %s has changed; try again"),
+    JOIN_RULE_LIMIT_REACHED("join rule %s has reached its limit of %s JWTs in use; give the JWTs a shorter lifetime"),
+    JWT_LIFETIME_INVALID("the JWT has expired, or is valid for more than %s days; get a new one from the platform"),
+    JWT_REPLAYED("this JWT has already been used, and each admits only one node; get a new one from the platform"),
+    JWT_ACCEPTED("join rule %s accepted the subject %s, with tags %s"),
+    DESCRIPTION_INVALID("a description or reason must be 1 to %s printable characters"),
+    GRANT_DURATION_INVALID("the duration must be from 1 second to %s days"),
+    TAG_RESERVED("a tag must not start with user: or group:, which select the owners of nodes"),
+    TAG_IS_PERMANENT("node %s already has the tag %s permanently; remove it first"),
+    TAG_GRANTED("granted %s the tag %s until %s: %s"),
+    TAG_GRANT_ENDED("the tag %s of %s has expired; it was granted by %s: %s"),
+    CREDENTIAL_TAGS_INVALID(
+            "only a credential with the role operator can be limited to tags, and it needs at least one"),
+    CREDENTIAL_LIMITED_TO_TAGS(
+            "this credential can manage only unnamed tokens and nodes without an owner whose tags are all among %s"),
+
     // Access policy
     POLICY_TOO_MANY_RULES("a policy can have at most %s rules and %s tests; use groups and tags to combine them"),
     POLICY_GROUP_NAME_INVALID("invalid group name '%s': use a-z, 0-9, _ and -, and start with a letter"),

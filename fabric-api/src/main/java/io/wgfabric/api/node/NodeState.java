@@ -8,5 +8,7 @@ public enum NodeState implements TextEnum {
     /** The node has joined and awaits an operator's approval. It is in no netmap and receives none. */
     PENDING,
     /** The node is removed from every other node's WireGuard configuration. */
-    QUARANTINED
+    QUARANTINED,
+    /** The node has no access until its owner signs in again, or the identity provider confirms the owner again. */
+    EXPIRED
 }

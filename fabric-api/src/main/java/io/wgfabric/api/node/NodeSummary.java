@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param ephemeral whether the node is removed automatically after it has been offline for a while
  * @param advertisedRoutes the subnets that the node is willing to route
  * @param approvedRoutes the subnets that it may route
+ * @param owner the user to whom the node belongs; null for none
  */
 public record NodeSummary(
         NodeId id,
@@ -38,7 +39,8 @@ public record NodeSummary(
         Instant joined,
         boolean ephemeral,
         List<Prefix> advertisedRoutes,
-        List<Prefix> approvedRoutes) {
+        List<Prefix> approvedRoutes,
+        @Nullable NodeOwner owner) {
     public NodeSummary {
         addresses = List.copyOf(addresses);
         tags = Collections.unmodifiableSortedSet(new TreeSet<>(tags));

@@ -3,9 +3,14 @@ package io.wgfabric.api.policy;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.NodeOwner;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The source or destination of a rule in an {@link AccessPolicy}. Immutable.
@@ -15,12 +20,14 @@ import java.util.regex.Pattern;
  *   <li>{@code tag:web}: nodes with this tag
  *   <li>{@code role:manager}, {@code role:peer}, {@code role:device}: nodes with this role
  *   <li>{@code node:db-1}: the node with this name
+ *   <li>{@code user:alice}: the nodes that this user owns
+ *   <li>{@code group:engineering}: the nodes whose owner is in this group of the identity provider or application
  *   <li>{@code 192.168.7.0/24}, {@code 10.120.0.9}: nodes and routed subnets in this range
  *   <li>{@code internet}: destinations reached through an exit node
  *   <li>any other word: the group with this name in the same policy
  * </ul>
  *
- * @param value the text after the colon for a tag, role or node; the {@link Prefix} for a network; otherwise the whole
+ * @param value the text after the colon for a tag, role, node, user or user group; the {@link Prefix} for a network; otherwise the whole
  *     text
  */
 public record PolicySelector(Kind kind, String value) implements Comparable<PolicySelector> {
@@ -30,6 +37,8 @@ public record PolicySelector(Kind kind, String value) implements Comparable<Poli
         TAG,
         ROLE,
         NODE,
+        USER,
+        USER_GROUP,
         NETWORK,
         GROUP
     }
@@ -58,8 +67,14 @@ public record PolicySelector(Kind kind, String value) implements Comparable<Poli
             case "tag" ->
                 new PolicySelector(
                         Kind.TAG,
-                        requireValue(text, !value.isBlank() && value.length() <= ClusterLimits.MAX_TAG_LENGTH));
+                        requireValue(
+                                text,
+                                !value.isBlank()
+                                        && !isOwnerLabel(value)
+                                        && value.length() <= ClusterLimits.MAX_TAG_LENGTH));
             case "node" -> new PolicySelector(Kind.NODE, new NodeName(value).text());
+            case "user" -> new PolicySelector(Kind.USER, requireValue(text, User.isValidName(value)));
+            case "group" -> new PolicySelector(Kind.USER_GROUP, requireValue(text, User.isValidGroup(value)));
             case "role" ->
                 new PolicySelector(
                         Kind.ROLE,
@@ -89,8 +104,41 @@ public record PolicySelector(Kind kind, String value) implements Comparable<Poli
     /** Creates the exception for a malformed selector. It omits the input, which could be a misplaced secret. */
     private static IllegalArgumentException invalidFormat() {
         return new IllegalArgumentException(
-                "invalid selector: expected *, tag:NAME, node:NAME, role:manager, role:peer, role:device,"
+                "invalid selector: expected *, tag:NAME, node:NAME, user:NAME, group:NAME, role:manager, role:peer, role:device,"
                         + " an IP address, a subnet such as 192.168.7.0/24, internet, or a group name");
+    }
+
+    /**
+     * Returns the label that a node must have to match: a tag, {@code user:NAME} or {@code group:NAME}. Null if this selector
+     * matches by something else. Netmaps carry all three kinds in one set, so no tag may look like the other two.
+     */
+    public @Nullable String label() {
+        return switch (kind) {
+            case TAG -> value;
+            case USER, USER_GROUP -> toString();
+            default -> null;
+        };
+    }
+
+    /** Returns the selector that has the given {@link #label}. */
+    public static PolicySelector ofLabel(String label) {
+        return isOwnerLabel(label) ? parse(label) : new PolicySelector(Kind.TAG, label);
+    }
+
+    /** Returns whether a {@link #label} names a user or a user group, and therefore cannot be a tag. */
+    public static boolean isOwnerLabel(String label) {
+        return label.startsWith("user:") || label.startsWith("group:");
+    }
+
+    /** Returns the {@linkplain #label labels} of a node with the given tags and owner. */
+    public static Set<String> labelsOf(Set<String> tags, @Nullable NodeOwner owner) {
+        if (owner == null) {
+            return tags;
+        }
+        Set<String> labels = new TreeSet<>(tags);
+        labels.add("user:" + owner.name());
+        owner.groups().forEach(group -> labels.add("group:" + group));
+        return labels;
     }
 
     /** Returns the prefix of a {@link Kind#NETWORK} selector. Must not be called for other kinds. */
@@ -114,6 +162,8 @@ public record PolicySelector(Kind kind, String value) implements Comparable<Poli
             case TAG -> "tag:" + value;
             case ROLE -> "role:" + value;
             case NODE -> "node:" + value;
+            case USER -> "user:" + value;
+            case USER_GROUP -> "group:" + value;
             default -> value;
         };
     }

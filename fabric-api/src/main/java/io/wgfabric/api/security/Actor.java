@@ -1,9 +1,7 @@
 package io.wgfabric.api.security;
 
-import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.TextEnum;
 import io.wgfabric.api.internal.state.IdentityProvider;
-import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -43,14 +41,17 @@ public record Actor(
      * @param issuer the issuer URL of the identity provider
      * @param subject the {@code sub} claim
      * @param name a display name, which the user may be able to choose
-     * @param role the role at the time of the request
+     * @param role the role at the time of the request; absent for a user who may only manage their own nodes
      */
-    public record User(String issuer, String subject, String name, OperatorRole role) {
+    public record User(
+            String issuer,
+            String subject,
+            String name,
+            @Nullable OperatorRole role) {
         private static final int MAX_SUBJECT_LENGTH = 255;
-        private static final int ID_DIGITS = 32;
 
         public User {
-            Objects.requireNonNull(role);
+
             if (issuer.length() > IdentityProvider.MAX_LENGTH
                     || name.length() > MAX_LENGTH
                     || !isValidSubject(subject)) {
@@ -65,10 +66,7 @@ public record Actor(
 
         /** Returns a fixed-length ID that depends only on the issuer and subject. */
         public String id() {
-            return "u-"
-                    + Bytes.sha256((issuer + '\n' + subject).getBytes(StandardCharsets.UTF_8))
-                            .hex()
-                            .substring(0, ID_DIGITS);
+            return io.wgfabric.api.internal.state.User.idOf(issuer, subject);
         }
     }
 
@@ -97,9 +95,12 @@ public record Actor(
         return new Actor(Kind.USER, user.id(), from, user);
     }
 
-    /** Returns the text to display: {@code ACCESS:NAME (SUBJECT)} for a user, and otherwise the ID. */
+    /** Returns the text to display: {@code ROLE:NAME (SUBJECT)} for a user, and otherwise the ID. */
     public String label() {
-        return user == null ? id : user.role().text() + ":" + user.name() + " (" + user.subject() + ")";
+        if (user == null) {
+            return id;
+        }
+        return (user.role() == null ? "user" : user.role().text()) + ":" + user.name() + " (" + user.subject() + ")";
     }
 
     public static Actor application(String id) {

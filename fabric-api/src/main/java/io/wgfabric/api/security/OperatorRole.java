@@ -2,8 +2,10 @@ package io.wgfabric.api.security;
 
 import io.wgfabric.api.common.TextEnum;
 
-/** The role (role) of an operator or user. Each level includes the permissions of those before it. */
+/** The role of an operator or user. From {@code viewer} on, each role includes the permissions of those before it. */
 public enum OperatorRole implements TextEnum {
+    /** Can only download backups, which otherwise only an admin can. */
+    BACKUP,
     VIEWER,
     OPERATOR,
     ADMIN;
@@ -14,6 +16,6 @@ public enum OperatorRole implements TextEnum {
                 return role;
             }
         }
-        throw new IllegalArgumentException("invalid operator role: must be 'viewer', 'operator' or 'admin'");
+        throw new IllegalArgumentException("invalid operator role: must be 'viewer', 'operator', 'admin' or 'backup'");
     }
 }

@@ -192,7 +192,10 @@ public record DeclarativeClusterConfig(
                     null,
                     needsApproval,
                     toSeconds(grace),
-                    name);
+                    name,
+                    null,
+                    null,
+                    null);
         }
     }
 

@@ -182,7 +182,10 @@ public final class TokenCommand {
                     notBefore,
                     approval,
                     graceSeconds,
-                    name == null ? null : new NodeName(name));
+                    name == null ? null : new NodeName(name),
+                    null,
+                    null,
+                    null);
             printer.print(client.api().createToken(body), CreateCommand::format);
         }
 

@@ -11,6 +11,7 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.AddressStatus;
 import io.wgfabric.api.net.PoolUsage;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.TagGrant;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
@@ -108,6 +109,18 @@ public interface FabricStateView {
 
     /** Returns all API credentials (operators), ordered by ID. */
     Collection<Operator> operators();
+
+    /** Returns all users, including removed ones, ordered by ID. */
+    Collection<User> users();
+
+    /** Returns the user with an ID or name. */
+    Optional<User> user(String idOrName);
+
+    /** Returns the join rules, in the order in which they are tried. */
+    List<JoinRule.StoredJoinRule> joinRules();
+
+    /** Returns the temporary tags of all nodes, oldest first. */
+    List<TagGrant> tagGrants();
 
     /** Returns the last {@code ClusterLimits.MAX_AUDIT_ENTRIES} administrative commands and joins, oldest first. */
     List<AuditEntry> audit();

@@ -1,6 +1,7 @@
 package io.wgfabric.api.internal.state;
 
 import io.wgfabric.api.common.TextEnum;
+import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.security.OperatorRole;
 import java.time.Duration;
 import java.util.Collection;
@@ -11,7 +12,9 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +35,7 @@ import org.jspecify.annotations.Nullable;
  *     trust store
  * @param clientAuthMethod how managers send the client secret; null for a public client (RFC 6749 section 2.1)
  * @param authorizationParameters up to 16 additional parameters of a browser's authorization request; null for none
+ * @param nodes which users may own nodes; null if none may
  */
 public record IdentityProvider(
         String issuer,
@@ -42,7 +46,8 @@ public record IdentityProvider(
         Duration recheck,
         @Nullable String ca,
         @Nullable ClientAuthMethod clientAuthMethod,
-        @Nullable Map<String, String> authorizationParameters) {
+        @Nullable Map<String, String> authorizationParameters,
+        @Nullable UserNodes nodes) {
     public static final int MAX_LENGTH = 256;
     private static final int MAX_ITEMS = 100;
     private static final Duration MIN_RECHECK = Duration.ofSeconds(5);
@@ -56,6 +61,36 @@ public record IdentityProvider(
     /** The parameters on which the security of the authorization code flow depends. */
     private static final Pattern RESERVED_PARAMETER = Pattern.compile(
             "client_.*|code_challenge.*|nonce|redirect_uri|request|request_uri|response_.*|scope|state");
+
+    /**
+     * The conditions under which the provider's users add their own nodes.
+     *
+     * @param groups the groups whose members may own nodes, 1 to 100
+     * @param maxPerUser how many nodes each of them may own, 1 to 1,000
+     * @param expiry how long a node has access after its owner has signed in for it, 10 seconds to 366 days
+     * @param trustNames whether users cannot choose their names at the provider, so that a new user may have a name to which
+     *     the access policy already refers
+     */
+    public record UserNodes(SortedSet<String> groups, int maxPerUser, Duration expiry, boolean trustNames) {
+        private static final int MAX_PER_USER = 1_000;
+        private static final Duration MIN_EXPIRY = Duration.ofSeconds(10);
+
+        public UserNodes {
+            groups = Collections.unmodifiableSortedSet(new TreeSet<>(groups));
+            if (groups.isEmpty()
+                    || groups.size() > MAX_ITEMS
+                    || !groups.stream().allMatch(User::isValidGroup)) {
+                throw new IllegalArgumentException(
+                        "nodes.groups must list 1 to " + MAX_ITEMS + " groups of the identity provider");
+            }
+            if (maxPerUser < 1 || maxPerUser > MAX_PER_USER) {
+                throw new IllegalArgumentException("nodes.maxPerUser must be from 1 to " + MAX_PER_USER);
+            }
+            if (expiry.compareTo(MIN_EXPIRY) < 0 || expiry.compareTo(ClusterLimits.MAX_GRANT_DURATION) > 0) {
+                throw new IllegalArgumentException("the expiry of users' nodes must be from 10 seconds to 366 days");
+            }
+        }
+    }
 
     /** How a confidential client authenticates (OpenID Connect Core 1.0 section 9). */
     public enum ClientAuthMethod implements TextEnum {
@@ -92,9 +127,9 @@ public record IdentityProvider(
             throw new IllegalArgumentException(
                     "invalid issuer: expected an HTTPS URL such as https://id.example.net/realms/staff");
         }
-        if (!scopes.contains("openid") || roles.isEmpty()) {
+        if (!scopes.contains("openid") || (roles.isEmpty() && nodes == null)) {
             throw new IllegalArgumentException(
-                    "identity provider needs the openid scope and at least one group mapped to a role");
+                    "identity provider needs the openid scope and at least one group mapped to a role or allowed to own nodes");
         }
         if (scopes.size() + roles.size() > MAX_ITEMS) {
             throw new IllegalArgumentException(

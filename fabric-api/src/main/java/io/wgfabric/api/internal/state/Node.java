@@ -10,13 +10,17 @@ import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.node.NodeOwner;
 import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.node.NodeState;
 import io.wgfabric.api.node.NodeSummary;
+import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.Provenance;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
@@ -45,7 +49,7 @@ public record Node(
     }
 
     /**
-     * The properties of a node that are set when it joins. Only {@code ttl} can be changed later.
+     * The properties of a node that are set when it joins. Only {@code ttl} and {@code owner} can be changed later.
      *
      * @param addresses the overlay addresses, one for each address family that had a pool at the time; an imported
      *     device keeps those that it had
@@ -53,6 +57,8 @@ public record Node(
      * @param grace how long an ephemeral node can be offline before it is removed; null for
      *     {@link ClusterLimits#DEFAULT_EPHEMERAL_GRACE}
      * @param ttl how long after joining a device is removed; null for no expiry
+     * @param owner the user to whom the node belongs, with a copy of the name and groups; null for none
+     * @param provenance who added a device without a token; null for other nodes
      */
     public record Enrollment(
             NodeRole role,
@@ -61,7 +67,9 @@ public record Node(
             Instant joined,
             boolean ephemeral,
             @Nullable Duration grace,
-            @Nullable Duration ttl) {}
+            @Nullable Duration ttl,
+            @Nullable NodeOwner owner,
+            @Nullable Provenance provenance) {}
 
     /**
      * The lifecycle state of a node and the details of its last transition.
@@ -139,6 +147,23 @@ public record Node(
 
     public boolean isPending() {
         return status.state == NodeState.PENDING;
+    }
+
+    public boolean isExpired() {
+        return status.state == NodeState.EXPIRED;
+    }
+
+    public @Nullable NodeOwner owner() {
+        return enrollment.owner;
+    }
+
+    public boolean isOwnedBy(String user) {
+        return enrollment.owner != null && enrollment.owner.id().equals(user);
+    }
+
+    /** Returns the node's tags, and the {@linkplain PolicySelector#label labels} of its owner and the owner's groups. */
+    public Set<String> labels() {
+        return PolicySelector.labelsOf(tags, enrollment.owner);
     }
 
     public boolean isQuarantined() {
@@ -236,8 +261,31 @@ public record Node(
     /** Returns a copy that is removed at the given time, or never if that is null. */
     public Node withExpiry(@Nullable Instant expires) {
         Duration ttl = expires == null ? null : Duration.between(joined(), expires);
-        var renewed = new Enrollment(role(), addresses(), token(), joined(), ephemeral(), enrollment.grace, ttl);
+        var renewed = new Enrollment(
+                role(),
+                addresses(),
+                token(),
+                joined(),
+                ephemeral(),
+                enrollment.grace,
+                ttl,
+                enrollment.owner,
+                enrollment.provenance);
         return new Node(id, name, tags, renewed, status, keyState, connectivity, nameOrigin);
+    }
+
+    public Node withOwner(NodeOwner owner) {
+        var owned = new Enrollment(
+                role(),
+                addresses(),
+                token(),
+                joined(),
+                ephemeral(),
+                enrollment.grace,
+                enrollment.ttl,
+                owner,
+                enrollment.provenance);
+        return new Node(id, name, tags, owned, status, keyState, connectivity, nameOrigin);
     }
 
     public Node withName(NodeName newName) {
@@ -300,7 +348,16 @@ public record Node(
         Status newStatus =
                 status.since.isAfter(now) ? new Status(state(), now, status.reason, until, status.by) : status;
         Enrollment newEnrollment = joined().isAfter(now)
-                ? new Enrollment(role(), addresses(), token(), now, ephemeral(), enrollment.grace, enrollment.ttl)
+                ? new Enrollment(
+                        role(),
+                        addresses(),
+                        token(),
+                        now,
+                        ephemeral(),
+                        enrollment.grace,
+                        enrollment.ttl,
+                        enrollment.owner,
+                        enrollment.provenance)
                 : enrollment;
         Instant keysSince = keyState.since != null && keyState.since.isAfter(now) ? now : keyState.since;
         KeyRotation rotation = rotation();
@@ -326,6 +383,7 @@ public record Node(
                 joined(),
                 ephemeral(),
                 routing().advertised(),
-                routing().approved());
+                routing().approved(),
+                owner());
     }
 }

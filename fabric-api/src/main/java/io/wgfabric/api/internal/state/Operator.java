@@ -3,15 +3,31 @@ package io.wgfabric.api.internal.state;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.security.OperatorRole;
+import io.wgfabric.api.security.Provenance;
+import java.time.Instant;
 import java.util.Objects;
+import java.util.SortedSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An API credential for a person or program, with a name and a role.
  *
  * @param name the unique name, 1 to {@link ClusterLimits#MAX_TAG_LENGTH} characters
  * @param secretHash the SHA-256 of the credential's secret; the secret itself is never stored
+ * @param tags the only tags whose nodes and tokens the credential may change; null for no such limit
+ * @param owner the ID of the user who holds the credential; null if that is unknown
+ * @param expires null if the credential does not expire
+ * @param provenance null until the state machine stores the credential
  */
-public record Operator(OperatorId id, String name, OperatorRole role, Bytes secretHash) {
+public record Operator(
+        OperatorId id,
+        String name,
+        OperatorRole role,
+        Bytes secretHash,
+        @Nullable SortedSet<String> tags,
+        @Nullable String owner,
+        @Nullable Instant expires,
+        @Nullable Provenance provenance) {
 
     public Operator {
         Objects.requireNonNull(id);
@@ -23,5 +39,23 @@ public record Operator(OperatorId id, String name, OperatorRole role, Bytes secr
         if (secretHash.length() != 32) {
             throw new IllegalArgumentException("the hash of an operator's API secret must be 32 bytes");
         }
+    }
+
+    /** Creates a credential without limits. */
+    public Operator(OperatorId id, String name, OperatorRole role, Bytes secretHash) {
+        this(id, name, role, secretHash, null, null, null, null);
+    }
+
+    public boolean isValidAt(Instant now) {
+        return expires == null || now.isBefore(expires);
+    }
+
+    /** Returns whether this is an admin credential that does not expire. A cluster always keeps one. */
+    public boolean isPermanentAdmin() {
+        return role == OperatorRole.ADMIN && expires == null;
+    }
+
+    public Operator withProvenance(Provenance origin) {
+        return new Operator(id, name, role, secretHash, tags, owner, expires, origin);
     }
 }

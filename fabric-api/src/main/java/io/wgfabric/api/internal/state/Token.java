@@ -4,8 +4,10 @@ import io.wgfabric.api.TokenInfo;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.TextEnum;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
+import io.wgfabric.api.security.Provenance;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -27,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param needsApproval whether joining nodes need an operator's approval
  * @param grace how long its ephemeral nodes can be offline; null for {@code ClusterLimits.DEFAULT_EPHEMERAL_GRACE}
  * @param name the name that the joining node gets, whatever name it asks for; null to let the node choose
+ * @param owner the ID of the user who owns the nodes that join; null for none
  */
 public record Token(
         TokenId id,
@@ -43,7 +46,22 @@ public record Token(
         SortedSet<NodeId> nodes,
         boolean needsApproval,
         @Nullable Duration grace,
-        @Nullable NodeName name) {
+        @Nullable NodeName name,
+        @Nullable String owner,
+        Origin origin,
+        Provenance provenance) {
+
+    /** How a token came to be. A person or workload that proves its identity gets a single-use token, and joins with that. */
+    public enum Origin implements TextEnum {
+        OPERATOR,
+        SIGN_IN,
+        JOIN_RULE
+    }
+
+    /** Returns whether the cluster created this token in exchange for a proof of identity. */
+    public boolean isExchanged() {
+        return origin != Origin.OPERATOR;
+    }
 
     public TokenInfo.State stateAt(Instant now) {
         if (revoked != null) {
@@ -58,7 +76,13 @@ public record Token(
         return now.isBefore(notBefore) ? TokenInfo.State.NOT_YET_VALID : TokenInfo.State.VALID;
     }
 
-    public Token withUse(SortedSet<NodeId> newNodes) {
+    /** Returns whether the token can admit a node now or later. */
+    public boolean isUsableAt(Instant now) {
+        TokenInfo.State state = stateAt(now);
+        return state == TokenInfo.State.VALID || state == TokenInfo.State.NOT_YET_VALID;
+    }
+
+    public Token withUse(SortedSet<NodeId> newNodes, Instant time) {
         return new Token(
                 id,
                 role,
@@ -74,7 +98,10 @@ public record Token(
                 newNodes,
                 needsApproval,
                 grace,
-                name);
+                name,
+                owner,
+                origin,
+                provenance.withLastUsed(time));
     }
 
     public Token withNodes(SortedSet<NodeId> newNodes) {
@@ -93,7 +120,10 @@ public record Token(
                 newNodes,
                 needsApproval,
                 grace,
-                name);
+                name,
+                owner,
+                origin,
+                provenance);
     }
 
     public Token withRevoked(Instant revokedAt) {
@@ -112,7 +142,10 @@ public record Token(
                 nodes,
                 needsApproval,
                 grace,
-                name);
+                name,
+                owner,
+                origin,
+                provenance);
     }
 
     /**
@@ -139,7 +172,10 @@ public record Token(
                 nodes,
                 needsApproval,
                 grace,
-                name);
+                name,
+                owner,
+                origin,
+                provenance);
     }
 
     public TokenInfo toInfo(Instant now) {
@@ -159,6 +195,8 @@ public record Token(
                 nodes,
                 needsApproval(),
                 grace == null ? null : grace.toSeconds(),
-                name);
+                name,
+                owner,
+                provenance);
     }
 }

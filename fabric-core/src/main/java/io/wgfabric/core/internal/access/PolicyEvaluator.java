@@ -16,6 +16,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -111,7 +112,9 @@ public final class PolicyEvaluator {
 
     private static TrafficSourceOrDestination placeholder(PolicySelector selector) {
         return switch (selector.kind()) {
-            case TAG -> new TrafficSourceOrDestination(null, NodeRole.PEER, Set.of(selector.value()), List.of());
+            case TAG, USER, USER_GROUP ->
+                new TrafficSourceOrDestination(
+                        null, NodeRole.PEER, Set.of(Objects.requireNonNull(selector.label())), List.of());
             case NODE ->
                 new TrafficSourceOrDestination(new NodeName(selector.value()), NodeRole.PEER, Set.of(), List.of());
             case ROLE -> new TrafficSourceOrDestination(null, selector.role(), Set.of(), List.of());

@@ -36,6 +36,8 @@ final class JsonTypeTags {
         @JsonSubTypes.Type(name = "policy-set", value = Event.PolicySet.class),
         @JsonSubTypes.Type(name = "dns-changed", value = Event.DnsChanged.class),
         @JsonSubTypes.Type(name = "identity-provider-set", value = Event.IdentityProviderSet.class),
+        @JsonSubTypes.Type(name = "user-changed", value = Event.UserChanged.class),
+        @JsonSubTypes.Type(name = "join-rules-set", value = Event.JoinRulesSet.class),
     })
     interface EventMixin {}
 

@@ -7,6 +7,7 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.JoinRule.StoredJoinRule;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.internal.state.RemovedNode;
@@ -14,8 +15,11 @@ import io.wgfabric.api.internal.state.SealingKeyState;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.SigningKeyVersions;
 import io.wgfabric.api.internal.state.Token;
+import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.net.Address;
+import io.wgfabric.api.node.TagGrant;
 import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.state.model.AccessTable;
 import io.wgfabric.core.internal.state.model.AddressAllocator;
 import io.wgfabric.core.internal.state.model.AuditLogHashChain;
 import io.wgfabric.core.internal.state.model.FabricState;
@@ -54,7 +58,10 @@ record StateSnapshot(
         List<RemovedNode> removedNodes,
         List<FormerName> formerNames,
         AuditLogSnapshot audit,
-        AuditLogSnapshot nodeAudit) {
+        AuditLogSnapshot nodeAudit,
+        List<User> users,
+        List<StoredJoinRule> joinRules,
+        List<TagGrant> tagGrants) {
 
     record CompletedRequest(IdempotencyTable.RequestKey key, Bytes fingerprint, CommandOutcome outcome, Instant time) {}
 
@@ -115,7 +122,10 @@ record StateSnapshot(
                         .map(former -> new FormerName(former.getKey(), former.getValue()))
                         .toList(),
                 AuditLogSnapshot.of(state.audit()),
-                AuditLogSnapshot.of(state.nodeAudit()));
+                AuditLogSnapshot.of(state.nodeAudit()),
+                List.copyOf(state.access().users().values()),
+                state.access().joinRules(),
+                state.access().tagGrants());
     }
 
     private static CompletedRequest toCompletedRequest(IdempotencyTable table, IdempotencyTable.RequestKey key) {
@@ -152,7 +162,8 @@ record StateSnapshot(
                 addressBook(leases),
                 requestTable(),
                 audit.toChain(),
-                nodeAudit.toChain());
+                nodeAudit.toChain(),
+                AccessTable.of(users, joinRules, tagGrants));
     }
 
     private AddressAllocator addressBook(TreePMap<Address, NodeId> leases) {

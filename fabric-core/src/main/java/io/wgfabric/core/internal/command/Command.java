@@ -6,6 +6,7 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.IdentityProvider;
+import io.wgfabric.api.internal.state.JoinRule;
 import io.wgfabric.api.internal.state.MeshSettings;
 import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.internal.state.OperatorId;
@@ -150,12 +151,24 @@ public sealed interface Command {
     }
 
     /**
-     * Adds an API account with a unique ID and name. Managers store only a hash of its secret, which the caller
+     * Adds an operator credential with a unique ID and name. Managers store only a hash of its secret, which the caller
      * generates.
+     *
+     * @param operator the credential; its owner, expiry and provenance are ignored
+     * @param owner the name or ID of the user who will hold it; an unknown name creates a local user
+     * @param ttl null for no expiry
      */
-    record CreateOperator(Operator operator) implements Command {
+    record CreateOperator(
+            Operator operator,
+            @Nullable String owner,
+            @Nullable Duration ttl,
+            @Nullable String description) implements Command {
         public CreateOperator {
             Objects.requireNonNull(operator);
+        }
+
+        public CreateOperator(Operator operator) {
+            this(operator, null, null, null);
         }
     }
 
@@ -336,6 +349,58 @@ public sealed interface Command {
      * confidential client keeps its stored secret, and is rejected if it has none; set one through the REST API.
      */
     record SetIdentityProvider(@Nullable IdentityProvider provider) implements Command {}
+
+    /** Gives a node a tag for a limited time, or replaces the expiry of such a tag. */
+    record GrantTag(NodeId node, String tag, Duration duration, String reason) implements Command {
+        public GrantTag {
+            Objects.requireNonNull(node);
+            Objects.requireNonNull(tag);
+            Objects.requireNonNull(duration);
+            Objects.requireNonNull(reason);
+        }
+    }
+
+    /** Replaces the join rules. The nodes that a rule has admitted stay. */
+    record SetJoinRules(List<JoinRule> rules) implements Command {
+        public SetJoinRules {
+            rules = List.copyOf(rules);
+        }
+    }
+
+    /**
+     * Ends all access that a user owns or has created, and keeps the user from signing in.
+     *
+     * @param user the user's ID
+     * @param keepInfrastructure whether to keep the user's join rules, and the nodes that the user admitted but does not own
+     */
+    record RemoveUser(String user, boolean keepInfrastructure) implements Command {
+        public RemoveUser {
+            Objects.requireNonNull(user);
+        }
+    }
+
+    /** Lets a removed user, given by ID, sign in and own nodes again. Nothing that the removal has ended comes back. */
+    record RestoreUser(String user) implements Command {
+        public RestoreUser {
+            Objects.requireNonNull(user);
+        }
+    }
+
+    /** Changes the name by which the access policy selects a user, who is given by ID. */
+    record RenameUser(String user, String name) implements Command {
+        public RenameUser {
+            Objects.requireNonNull(user);
+            Objects.requireNonNull(name);
+        }
+    }
+
+    /** Replaces the groups of a local user, who is given by ID. */
+    record SetUserGroups(String user, SortedSet<String> groups) implements Command {
+        public SetUserGroups {
+            Objects.requireNonNull(user);
+            Objects.requireNonNull(groups);
+        }
+    }
 
     /** A command that only the cluster itself submits.  */
     non-sealed interface Internal extends Command {}

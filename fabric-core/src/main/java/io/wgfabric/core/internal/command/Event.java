@@ -72,6 +72,10 @@ public sealed interface Event {
 
     record IdentityProviderSet() implements Event {}
 
+    record UserChanged(String user) implements Event {}
+
+    record JoinRulesSet() implements Event {}
+
     /** Pre-shared keys were enabled or disabled. Also emitted if the setting did not change. */
     record PresharedKeysSet(PresharedKeyState keys) implements Event {}
 

@@ -8,8 +8,8 @@ import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.SigningKeyVersions;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.internal.backup.Backup;
+import io.wgfabric.core.internal.command.InternalCommand.BootstrapCluster;
 import io.wgfabric.core.internal.replica.OfflineStateLoader;
-import io.wgfabric.core.internal.state.InternalCommand.BootstrapCluster;
 import io.wgfabric.core.internal.state.model.FabricState;
 import io.wgfabric.protocol.internal.FeatureLevels;
 import io.wgfabric.protocol.internal.SigningKeyNames;
@@ -96,6 +96,9 @@ public final class ClusterKeyring {
         seal(secrets, sealer, CA_KEY, caPair);
         seal(secrets, sealer, TOKEN_KEY, tokenPair);
         seal(secrets, sealer, NETMAP_KEY, netmapPair);
+        secrets.put(
+                IdentityProviderStore.REFRESH_TOKEN_KEY,
+                sealer.seal(IdentityProviderStore.REFRESH_TOKEN_KEY, SecretCipher.generateKey()));
         TreeMap<String, Bytes> publicKeys = new TreeMap<>();
         publicKeys.put(TOKEN_KEY, Bytes.of(tokenPair.getPublic().getEncoded()));
         publicKeys.put(NETMAP_KEY, Certificates.encode(signer));
@@ -248,5 +251,10 @@ public final class ClusterKeyring {
     /** Creates an encrypted backup of the cluster state. It uses the key that protects the cluster's secrets. */
     public byte[] backup(FabricState state, Instant now) {
         return Backup.seal(state, sealers.apply(OfflineStateLoader.viewOf(state)), now);
+    }
+
+    /** Returns the public value with which a client without a token recognizes this cluster: its ID, a dot and its {@link #pin}. */
+    public String clusterPin() {
+        return cluster() + "." + pin().hex();
     }
 }

@@ -4,7 +4,7 @@ import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.node.ManagerEndpoints;
-import io.wgfabric.core.internal.state.InternalCommand.RaiseFeatureLevel;
+import io.wgfabric.core.internal.command.InternalCommand.RaiseFeatureLevel;
 import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;

@@ -6,12 +6,13 @@ import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.api.internal.state.SigningKeyType;
+import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.command.Event;
+import io.wgfabric.core.internal.command.InternalCommand.SetIdentityProviderWithSecret;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
-import io.wgfabric.core.internal.state.InternalCommand.SetIdentityProviderWithSecret;
 import io.wgfabric.protocol.internal.SigningKeyNames;
 import io.wgfabric.protocol.internal.crypto.SecretCipher;
 import java.nio.charset.StandardCharsets;
@@ -23,6 +24,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads and writes the identity provider's settings and the secrets that sign-in needs. Thread-safe. */
 public final class IdentityProviderStore {
+    /**
+     * The name of the secret that encrypts users' refresh tokens. With a key of their own, a rotation of the sealing key need
+     * not re-encrypt thousands of them in one command.
+     */
+    static final String REFRESH_TOKEN_KEY = "refresh-token-key";
+
     private static final SecureRandom RANDOM = new SecureRandom();
 
     private record SessionKey(Bytes salt, SecretCipher cipher) {}
@@ -104,5 +111,25 @@ public final class IdentityProviderStore {
             sessionKey = key;
         }
         return key.cipher();
+    }
+
+    /** Returns the record of a user in this manager's copy of the state. */
+    public Optional<User> user(String id) {
+        return fabric.view().user(id);
+    }
+
+    /** Encrypts a refresh token, so that it can be decrypted only for the same user. */
+    public Bytes sealRefreshToken(String user, String token) {
+        return refreshTokenCipher().seal(user, token.getBytes(StandardCharsets.UTF_8));
+    }
+
+    public String unsealRefreshToken(String user, Bytes sealed) {
+        return new String(refreshTokenCipher().unseal(user, sealed), StandardCharsets.UTF_8);
+    }
+
+    private SecretCipher refreshTokenCipher() {
+        FabricStateView view = fabric.view();
+        return new SecretCipher(keyring.sealer(view)
+                .unseal(REFRESH_TOKEN_KEY, view.sealedSecret(REFRESH_TOKEN_KEY).orElseThrow()));
     }
 }

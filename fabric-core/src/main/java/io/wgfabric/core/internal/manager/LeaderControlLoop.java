@@ -77,6 +77,7 @@ public final class LeaderControlLoop {
             keyRotations.advance(view, node);
             expiry.reconcile(view, node);
         }
+        expiry.expireTags(view);
         expiry.prune(view);
         keyRotations.prune(view);
     }

@@ -4,9 +4,12 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.node.NodeOwner;
+import io.wgfabric.api.node.TagGrant;
 import io.wgfabric.core.internal.command.Command.RemoveNode;
+import io.wgfabric.core.internal.command.InternalCommand;
+import io.wgfabric.core.internal.command.InternalCommand.EndQuarantine;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
-import io.wgfabric.core.internal.state.InternalCommand.EndQuarantine;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
@@ -19,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Removes expired nodes from the cluster. These are offline ephemeral nodes and expired agentless clients. Also ends
- * expired quarantines.
+ * expired quarantines, sign-ins and temporary tags.
  */
 final class NodeExpiryController {
     private final CommandSubmitter submitter;
@@ -28,7 +31,7 @@ final class NodeExpiryController {
     /** The last time that each ephemeral node was seen in quarantine. A quarantined node's heartbeats are ignored. */
     private final Map<NodeId, Instant> lastQuarantined = new HashMap<>();
 
-    /** The in-flight expiry commands, by node. Each ends a quarantine or removes an expired agentless client. */
+    /** The in-flight expiry commands, by node. */
     private final Map<NodeId, CompletionStage<?>> pending = new HashMap<>();
 
     /** When this manager became the Raft leader, according to {@link NodePresenceTracker#now}. */
@@ -65,10 +68,30 @@ final class NodeExpiryController {
             String request = "quarantine:" + node.id() + ":" + until + ":" + view.revision();
             pending.put(node.id(), submitter.submit(request, new EndQuarantine(node.id(), until)));
         }
+        NodeOwner owner = node.owner();
+        if (owner != null && owner.expires() != null && node.isActive() && isDue(view, node, owner.expires())) {
+            pending.put(
+                    node.id(),
+                    submitter.submit(
+                            "sign-in:" + node.id() + ":" + view.revision(),
+                            new InternalCommand.ExpireSignIn(node.id())));
+        }
         Instant expires = node.expires();
         if (expires != null && isDue(view, node, expires)) {
             String request = "expired:" + node.id() + ":" + view.revision();
             pending.put(node.id(), submitter.submit(request, new RemoveNode(node.id(), MessageCode.EXPIRED.with())));
+        }
+    }
+
+    void expireTags(FabricStateView view) {
+        for (TagGrant grant : view.tagGrants()) {
+            if (isDue(view, view.node(grant.node()).orElseThrow(), grant.expires())) {
+                pending.put(
+                        grant.node(),
+                        submitter.submit(
+                                "tag:" + grant.node() + ":" + view.revision(),
+                                new InternalCommand.ExpireTag(grant.node(), grant.tag())));
+            }
         }
     }
 

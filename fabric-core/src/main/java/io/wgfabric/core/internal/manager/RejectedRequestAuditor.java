@@ -6,7 +6,7 @@ import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.command.Fabric;
-import io.wgfabric.core.internal.state.InternalCommand.RecordRejection;
+import io.wgfabric.core.internal.command.InternalCommand.RecordRejection;
 import io.wgfabric.protocol.internal.ratelimit.ClientIpNormalizer;
 import java.util.LinkedHashMap;
 import java.util.List;

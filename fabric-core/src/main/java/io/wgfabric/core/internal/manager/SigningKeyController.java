@@ -5,7 +5,7 @@ import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.SigningKeyVersions;
 import io.wgfabric.core.internal.command.Command.RetireSigningKey;
-import io.wgfabric.core.internal.state.InternalCommand.ActivateSigningKey;
+import io.wgfabric.core.internal.command.InternalCommand.ActivateSigningKey;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.crypto.CertificateRenewalPolicy;
 import java.time.Duration;

@@ -9,6 +9,7 @@ import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.JoinRule.StoredJoinRule;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.internal.state.OperatorId;
@@ -17,9 +18,11 @@ import io.wgfabric.api.internal.state.SealingKeyState;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.SigningKeyVersions;
 import io.wgfabric.api.internal.state.Token;
+import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.AddressStatus;
 import io.wgfabric.api.net.PoolUsage;
+import io.wgfabric.api.node.TagGrant;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.state.model.FabricState;
 import java.time.Instant;
@@ -177,5 +180,25 @@ public record ReplicatedStateView(FabricState state) implements FabricStateView 
     @Override
     public Bytes digest() {
         return StateCodec.digest(state);
+    }
+
+    @Override
+    public Collection<User> users() {
+        return state.access().users().values();
+    }
+
+    @Override
+    public Optional<User> user(String idOrName) {
+        return Optional.ofNullable(state.access().findUser(idOrName));
+    }
+
+    @Override
+    public List<StoredJoinRule> joinRules() {
+        return state.access().joinRules();
+    }
+
+    @Override
+    public List<TagGrant> tagGrants() {
+        return state.access().tagGrants();
     }
 }

@@ -20,6 +20,7 @@ import io.wgfabric.core.Membership;
 import io.wgfabric.core.PolicyStore;
 import io.wgfabric.core.Tenant;
 import io.wgfabric.core.TokenIssuer;
+import io.wgfabric.core.UserDirectory;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.command.Fabric;
@@ -210,6 +211,11 @@ public final class DefaultEmbeddedFabric implements EmbeddedFabric {
     @Override
     public Membership nodes() {
         return nodes;
+    }
+
+    @Override
+    public UserDirectory users() {
+        return new DefaultUserDirectory(requests, fabric::time);
     }
 
     @Override

@@ -1,11 +1,11 @@
 package io.wgfabric.core.internal.service;
 
 import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.TokenInfo;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.MessageCode;
@@ -26,7 +26,6 @@ import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.state.EntityTags;
 import java.time.Duration;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -38,8 +37,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Manages nodes through the commands of the state machine. */
 final class DefaultMembership implements Membership {
-    private static final Set<TokenInfo.State> USABLE_TOKEN_STATES =
-            EnumSet.of(TokenInfo.State.VALID, TokenInfo.State.NOT_YET_VALID);
 
     private final FabricStateReplica fabric;
     private final RequestExecutor requests;
@@ -128,6 +125,12 @@ final class DefaultMembership implements Membership {
     }
 
     @Override
+    public CompletionStage<NodeSummary> grantTag(
+            Actor actor, RequestId request, NodeId node, String tag, Duration duration, String reason) {
+        return update(actor, request, node, new Command.GrantTag(node, tag, duration, reason));
+    }
+
+    @Override
     public CompletionStage<Optional<String>> etag(NodeId node) {
         return requests.read(view -> view.node(node).map(EntityTags::of));
     }
@@ -178,7 +181,7 @@ final class DefaultMembership implements Membership {
         Optional<TokenId> usableToken = view.node(node)
                 .map(Node::token)
                 .flatMap(view::token)
-                .filter(token -> USABLE_TOKEN_STATES.contains(token.stateAt(fabric.time())))
+                .filter(token -> token.role() != NodeRole.DEVICE && token.isUsableAt(fabric.time()))
                 .map(Token::id);
         if (usableToken.isEmpty()) {
             return CompletableFuture.completedFuture(null);

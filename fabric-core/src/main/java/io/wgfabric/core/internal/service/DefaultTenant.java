@@ -10,7 +10,7 @@ import io.wgfabric.core.Tenant;
 import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.command.Fabric;
-import io.wgfabric.core.internal.state.InternalCommand;
+import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.core.internal.state.TenantIsolationHandler;
 import java.util.List;
 import java.util.Objects;

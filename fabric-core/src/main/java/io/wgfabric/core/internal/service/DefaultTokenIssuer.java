@@ -15,13 +15,14 @@ import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.InternalCommand.CreateToken;
 import io.wgfabric.core.internal.manager.ClusterKeyring;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
-import io.wgfabric.core.internal.state.InternalCommand.CreateToken;
 import io.wgfabric.protocol.internal.crypto.JoinToken;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
@@ -48,13 +49,16 @@ final class DefaultTokenIssuer implements TokenIssuer {
         TokenId id = DeterministicIdGenerator.token(keyring.cluster(), actor.id(), request);
         return requests.write(actor, request, () -> toCommand(id, spec), view -> {
             Token token = view.token(id).orElseThrow();
-            return new IssuedToken(info(token), sign(view, token));
+            return new IssuedToken(info(token), sign(keyring, view, token));
         });
     }
 
     @Override
     public CompletionStage<List<TokenInfo>> list() {
-        return requests.read(view -> view.tokens().stream().map(this::info).toList());
+        return requests.read(view -> view.tokens().stream()
+                .filter(token -> !token.isExchanged())
+                .map(this::info)
+                .toList());
     }
 
     @Override
@@ -75,7 +79,7 @@ final class DefaultTokenIssuer implements TokenIssuer {
         return token.toInfo(fabric.time());
     }
 
-    private String sign(FabricStateView view, Token token) {
+    static String sign(ClusterKeyring keyring, FabricStateView view, Token token) {
         List<String> managers = view.managers().stream()
                 .filter(Node::isActive)
                 .map(Node::services)
@@ -95,22 +99,29 @@ final class DefaultTokenIssuer implements TokenIssuer {
     }
 
     private static CreateToken toCommand(TokenId id, CreateTokenRequest spec) {
-        List<String> tags = Objects.requireNonNullElse(spec.tags(), List.of());
-        if (tags.stream().anyMatch(Objects::isNull)) {
-            throw invalid("field 'tags': each tag must be a string");
-        }
+
         return new CreateToken(
                 id,
                 parseRole(spec.role()),
                 spec.notBefore(),
                 spec.ttlSeconds() == null ? Duration.ofHours(1) : positiveDuration("ttlSeconds", spec.ttlSeconds()),
                 Objects.requireNonNullElse(spec.uses(), 1),
-                new TreeSet<>(tags),
+                toSet("tags", Objects.requireNonNullElse(spec.tags(), List.of())),
                 spec.address(),
                 Boolean.TRUE.equals(spec.ephemeral()),
                 Boolean.TRUE.equals(spec.needsApproval()),
                 spec.graceSeconds() == null ? null : positiveDuration("graceSeconds", spec.graceSeconds()),
-                spec.name());
+                spec.name(),
+                spec.description(),
+                spec.owner(),
+                spec.groups() == null ? null : toSet("groups", spec.groups()));
+    }
+
+    private static SortedSet<String> toSet(String field, List<String> values) {
+        if (values.stream().anyMatch(Objects::isNull)) {
+            throw invalid("field '" + field + "': each entry must be a string");
+        }
+        return new TreeSet<>(values);
     }
 
     private static NodeRole parseRole(@Nullable String role) {

@@ -75,7 +75,7 @@ final class NodeConfigFactory {
             throw noConfig(node, "it is pending; approve it first");
         }
         if (!node.isActive()) {
-            throw noConfig(node, "it is quarantined; release it first");
+            throw noConfig(node, node.isExpired() ? node.status().cause() : "it is quarantined; release it first");
         }
     }
 

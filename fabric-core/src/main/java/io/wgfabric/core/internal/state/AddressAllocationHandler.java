@@ -140,7 +140,7 @@ final class AddressAllocationHandler {
         }
         for (Token token : tx.tokens.values()) {
             Address address = token.address();
-            if (address != null && pool.contains(address) && TokenHandler.isUsable(token, tx.time)) {
+            if (address != null && pool.contains(address) && token.isUsableAt(tx.time)) {
                 return MessageCode.ADDRESS_HELD_BY_TOKEN.with(address, token.id());
             }
         }

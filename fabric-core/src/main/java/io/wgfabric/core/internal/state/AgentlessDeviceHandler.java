@@ -20,10 +20,12 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.node.NodeOwner;
 import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.command.AgentlessDeviceSpec;
 import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.core.internal.state.model.FabricState;
 import io.wgfabric.core.internal.state.model.GatewaySet;
 import java.time.Duration;
@@ -213,7 +215,7 @@ public final class AgentlessDeviceHandler {
         NodeId id = device.id();
         NodePublicKeys keys = new NodePublicKeys(device.key(), device.key());
         Token token = command.token() == null ? null : tx.tokens.get(command.token());
-        NodeName name = JoinHandler.nameOf(id, device.name(), token);
+        NodeName name = JoinHandler.nameOf(tx, id, device.name(), token);
         // An import derives names from comments and numbers the duplicates, so no operator chose them.
         NameOrigin origin = imported ? NameOrigin.NODE : NameGuard.originOf(token, name);
         List<Address> addresses = new ArrayList<>(device.addresses());
@@ -234,12 +236,21 @@ public final class AgentlessDeviceHandler {
             return rejection;
         }
         JoinHandler.consumeToken(tx, token, id);
+        NodeOwner owner = UserHandler.ownerFor(tx, token);
         tx.addNode(new Node(
                 id,
                 name,
                 token == null ? device.tags() : token.tags(),
                 new Node.Enrollment(
-                        NodeRole.DEVICE, List.copyOf(addresses), command.token(), tx.time, false, null, device.ttl()),
+                        NodeRole.DEVICE,
+                        List.copyOf(addresses),
+                        command.token(),
+                        tx.time,
+                        false,
+                        null,
+                        device.ttl(),
+                        owner,
+                        token == null ? UserHandler.registerCreator(tx, null) : null),
                 JoinHandler.initialStatus(tx, token, name),
                 new Node.KeyState(keys, null, null),
                 new Node.Connectivity(
@@ -248,7 +259,7 @@ public final class AgentlessDeviceHandler {
         Message detail = MessageCode.DEVICE_ADDED.with(
                 name, addresses, token == null ? "" : MessageCode.SUFFIX_TOKEN.with(token.id()));
         if (device.routes().isEmpty()) {
-            return accepted(id, detail);
+            return accepted(id, UserHandler.withOwner(detail, owner));
         }
         CommandHandlerResult routeResult =
                 SubnetRoutingHandler.approve(tx, new Command.ApproveRoutes(id, device.routes(), device.sameSite()));

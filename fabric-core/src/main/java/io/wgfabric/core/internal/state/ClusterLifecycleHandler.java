@@ -11,8 +11,8 @@ import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.internal.command.Event;
-import io.wgfabric.core.internal.state.InternalCommand.BootstrapCluster;
-import io.wgfabric.core.internal.state.InternalCommand.RecoverCluster;
+import io.wgfabric.core.internal.command.InternalCommand.BootstrapCluster;
+import io.wgfabric.core.internal.command.InternalCommand.RecoverCluster;
 import io.wgfabric.core.internal.state.model.AddressAllocator;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,7 +38,8 @@ final class ClusterLifecycleHandler {
                 command.cluster(), FIRST_EPOCH, command.featureLevel(), pools, command.caCertificate(), tx.time);
         tx.secrets = TreePMap.from(command.secrets());
         tx.publicKeys = TreePMap.from(command.publicKeys());
-        tx.operators = tx.operators.plus(command.admin().id(), command.admin());
+        tx.operators = tx.operators.plus(
+                command.admin().id(), command.admin().withProvenance(UserHandler.registerCreator(tx, null)));
         tx.addresses = AddressAllocator.of(command.pools());
         tx.events.add(new Event.ClusterBootstrapped(command.cluster()));
         return accepted(command.cluster(), MessageCode.CLUSTER_CREATED, command.pools());

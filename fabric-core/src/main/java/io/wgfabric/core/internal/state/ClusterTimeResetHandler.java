@@ -9,22 +9,28 @@ import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.internal.state.RemovedNode;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.SigningKeyVersions;
 import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.TagGrant;
+import io.wgfabric.api.security.Provenance;
 import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.state.model.AddressAllocator;
 import io.wgfabric.core.internal.state.model.AddressAllocator.AddressHold;
 import io.wgfabric.core.internal.state.model.AddressAllocator.AddressPool;
 import io.wgfabric.core.internal.state.model.CommandEnvelope;
 import io.wgfabric.core.internal.state.model.TombstoneTable;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.pcollections.TreePMap;
 
 /**
@@ -47,6 +53,8 @@ final class ClusterTimeResetHandler {
         if (before.isAfter(now)) {
             clampNodeTimes(tx, now, releasedEarly);
             clampOtherTimes(tx, now);
+            clampGrants(tx, now);
+            UserHandler.updateAllNodes(tx);
         }
         tx.events.add(new Event.TimeSet(before, now, List.copyOf(releasedEarly)));
         Object note = releasedEarly.isEmpty() ? "" : MessageCode.SUFFIX_RELEASED_EARLY.with(releasedEarly);
@@ -62,6 +70,49 @@ final class ClusterTimeResetHandler {
             // index depends on time.
             tx.nodeTable = tx.nodeTable.plus(node.clampTimesTo(now));
         }
+    }
+
+    /** Temporary tags and credentials that were created at the wrong time keep their duration. */
+    private static void clampGrants(StateTransaction tx, Instant now) {
+        for (TagGrant grant : tx.access.tagGrants()) {
+            tx.access = tx.access
+                    .minusGrants(grant.node(), grant.tag()::equals)
+                    .plusGrant(new TagGrant(
+                            grant.node(),
+                            grant.tag(),
+                            clampExpiry(grant.expires(), grant.provenance(), now),
+                            clamp(grant.provenance(), now)));
+        }
+        for (Operator operator : tx.operators.values()) {
+            Provenance provenance = Objects.requireNonNull(operator.provenance());
+            Instant expires = operator.expires() == null ? null : clampExpiry(operator.expires(), provenance, now);
+            tx.operators = tx.operators.plus(
+                    operator.id(),
+                    new Operator(
+                            operator.id(),
+                            operator.name(),
+                            operator.role(),
+                            operator.secretHash(),
+                            operator.tags(),
+                            operator.owner(),
+                            expires,
+                            clamp(provenance, now)));
+        }
+    }
+
+    private static Instant clampExpiry(Instant expires, Provenance provenance, Instant now) {
+        return provenance.created().isAfter(now) ? now.plus(Duration.between(provenance.created(), expires)) : expires;
+    }
+
+    private static Provenance clamp(Provenance provenance, Instant now) {
+        Instant lastUsed = provenance.lastUsed();
+        return new Provenance(
+                provenance.creator(),
+                provenance.creatorName(),
+                provenance.user(),
+                Collections.min(List.of(provenance.created(), now)),
+                provenance.description(),
+                lastUsed != null && lastUsed.isAfter(now) ? now : lastUsed);
     }
 
     private static void clampOtherTimes(StateTransaction tx, Instant now) {

@@ -39,28 +39,29 @@ import io.wgfabric.core.internal.command.Command.SetMeshSettings;
 import io.wgfabric.core.internal.command.Command.SetPolicy;
 import io.wgfabric.core.internal.command.Command.SetTime;
 import io.wgfabric.core.internal.command.Command.TagNode;
-import io.wgfabric.core.internal.state.InternalCommand.ActivateRouter;
-import io.wgfabric.core.internal.state.InternalCommand.ActivateSigningKey;
-import io.wgfabric.core.internal.state.InternalCommand.AddDevice;
-import io.wgfabric.core.internal.state.InternalCommand.AddTenant;
-import io.wgfabric.core.internal.state.InternalCommand.AdvanceRotation;
-import io.wgfabric.core.internal.state.InternalCommand.AdvertiseRoutes;
-import io.wgfabric.core.internal.state.InternalCommand.BootstrapCluster;
-import io.wgfabric.core.internal.state.InternalCommand.BypassHub;
-import io.wgfabric.core.internal.state.InternalCommand.CreateToken;
-import io.wgfabric.core.internal.state.InternalCommand.EndQuarantine;
-import io.wgfabric.core.internal.state.InternalCommand.JoinNode;
-import io.wgfabric.core.internal.state.InternalCommand.MoveDevices;
-import io.wgfabric.core.internal.state.InternalCommand.PublishKey;
-import io.wgfabric.core.internal.state.InternalCommand.RaiseFeatureLevel;
-import io.wgfabric.core.internal.state.InternalCommand.RecordRejection;
-import io.wgfabric.core.internal.state.InternalCommand.RecoverCluster;
-import io.wgfabric.core.internal.state.InternalCommand.RotateSealingKey;
-import io.wgfabric.core.internal.state.InternalCommand.RotateSigningKey;
-import io.wgfabric.core.internal.state.InternalCommand.SetGateways;
-import io.wgfabric.core.internal.state.InternalCommand.SetIdentityProviderWithSecret;
-import io.wgfabric.core.internal.state.InternalCommand.SetPresharedKeys;
-import io.wgfabric.core.internal.state.InternalCommand.UpdateNode;
+import io.wgfabric.core.internal.command.InternalCommand;
+import io.wgfabric.core.internal.command.InternalCommand.ActivateRouter;
+import io.wgfabric.core.internal.command.InternalCommand.ActivateSigningKey;
+import io.wgfabric.core.internal.command.InternalCommand.AddDevice;
+import io.wgfabric.core.internal.command.InternalCommand.AddTenant;
+import io.wgfabric.core.internal.command.InternalCommand.AdvanceRotation;
+import io.wgfabric.core.internal.command.InternalCommand.AdvertiseRoutes;
+import io.wgfabric.core.internal.command.InternalCommand.BootstrapCluster;
+import io.wgfabric.core.internal.command.InternalCommand.BypassHub;
+import io.wgfabric.core.internal.command.InternalCommand.CreateToken;
+import io.wgfabric.core.internal.command.InternalCommand.EndQuarantine;
+import io.wgfabric.core.internal.command.InternalCommand.JoinNode;
+import io.wgfabric.core.internal.command.InternalCommand.MoveDevices;
+import io.wgfabric.core.internal.command.InternalCommand.PublishKey;
+import io.wgfabric.core.internal.command.InternalCommand.RaiseFeatureLevel;
+import io.wgfabric.core.internal.command.InternalCommand.RecordRejection;
+import io.wgfabric.core.internal.command.InternalCommand.RecoverCluster;
+import io.wgfabric.core.internal.command.InternalCommand.RotateSealingKey;
+import io.wgfabric.core.internal.command.InternalCommand.RotateSigningKey;
+import io.wgfabric.core.internal.command.InternalCommand.SetGateways;
+import io.wgfabric.core.internal.command.InternalCommand.SetIdentityProviderWithSecret;
+import io.wgfabric.core.internal.command.InternalCommand.SetPresharedKeys;
+import io.wgfabric.core.internal.command.InternalCommand.UpdateNode;
 import io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement;
 import io.wgfabric.core.internal.state.model.CommandEnvelope;
 import io.wgfabric.protocol.internal.SigningKeyNames;
@@ -236,7 +237,54 @@ public final class CommandRegistry {
                     "set-identity-provider-with-secret/1",
                     SetIdentityProviderWithSecret.class,
                     c -> admins("identity-provider"),
-                    OperatorCredentialHandler::setProviderWithSecret));
+                    OperatorCredentialHandler::setProviderWithSecret),
+            define(
+                    "record-credential-use/1",
+                    InternalCommand.RecordCredentialUse.class,
+                    c -> system(c.operator()),
+                    OperatorCredentialHandler::recordUse),
+            define("grant-tag/1", Command.GrantTag.class, c -> operators(c.node()), NodeCommandHandler::grantTag),
+            define(
+                    "expire-tag/1",
+                    InternalCommand.ExpireTag.class,
+                    c -> system(c.node()),
+                    NodeCommandHandler::expireTag),
+            define(
+                    "set-join-rules/1",
+                    Command.SetJoinRules.class,
+                    c -> admins("join-rules"),
+                    EnrollmentHandler::setJoinRules),
+            define(
+                    "admit-workload/1",
+                    InternalCommand.AdmitWorkload.class,
+                    c -> system(c.token()),
+                    EnrollmentHandler::admitWorkload),
+            define(
+                    "enroll-node/1",
+                    InternalCommand.EnrollNode.class,
+                    c -> system(c.token()),
+                    EnrollmentHandler::enrollNode),
+            define("sign-in-user/1", InternalCommand.SignInUser.class, c -> system(c.user()), UserHandler::signIn),
+            define(
+                    "renew-sign-in/1",
+                    InternalCommand.RenewSignIn.class,
+                    c -> system(c.node()),
+                    UserHandler::renewSignIn),
+            define(
+                    "expire-sign-in/1",
+                    InternalCommand.ExpireSignIn.class,
+                    c -> system(c.node()),
+                    UserHandler::expireSignIn),
+            define("recheck-user/1", InternalCommand.RecheckUser.class, c -> system(c.user()), UserHandler::recheck),
+            define(
+                    "store-refresh-tokens/1",
+                    InternalCommand.StoreRefreshTokens.class,
+                    c -> system("users"),
+                    UserHandler::storeRefreshTokens),
+            define("remove-user/1", Command.RemoveUser.class, c -> admins(c.user()), UserHandler::remove),
+            define("restore-user/1", Command.RestoreUser.class, c -> admins(c.user()), UserHandler::restore),
+            define("rename-user/1", Command.RenameUser.class, c -> admins(c.user()), UserHandler::rename),
+            define("set-user-groups/1", Command.SetUserGroups.class, c -> operators(c.user()), UserHandler::setGroups));
 
     private static final Map<Class<?>, CommandDefinition<?>> BY_TYPE =
             DEFINITIONS.stream().collect(Collectors.toMap(CommandDefinition::type, definition -> definition));
@@ -325,6 +373,8 @@ public final class CommandRegistry {
             tags.addAll(create.tags());
         } else if (command instanceof TagNode tag) {
             tags.addAll(tag.tags());
+        } else if (command instanceof Command.GrantTag grant) {
+            tags.add(grant.tag());
         } else if (command instanceof AddDevice add) {
             tags.addAll(add.device().tags());
         } else if (command instanceof AddTenant tenant) {

@@ -10,6 +10,7 @@ import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.core.internal.state.model.AuditLogHashChain;
 import io.wgfabric.core.internal.state.model.CommandEnvelope;
 import io.wgfabric.core.internal.state.model.FabricState;
@@ -65,6 +66,8 @@ public final class FabricStateMachine {
         if (rejection != null) {
             // Roll back the handler's partial changes.
             tx = new StateTransaction(state, tx.revision, time, envelope.actor());
+        } else {
+            OperatorCredentialHandler.recordUseByActor(tx);
         }
         CommandOutcome outcome = rejection == null
                 ? new CommandOutcome.Accepted(tx.revision, tx.events)
@@ -99,6 +102,8 @@ public final class FabricStateMachine {
     private static boolean isRoutine(Actor actor, Command command, boolean rejected) {
         if (command instanceof InternalCommand.BypassHub
                 || command instanceof InternalCommand.MoveDevices
+                || command instanceof InternalCommand.StoreRefreshTokens
+                || command instanceof InternalCommand.RecordCredentialUse
                 || command instanceof InternalCommand.ActivateRouter) {
             return true;
         }
@@ -110,7 +115,9 @@ public final class FabricStateMachine {
                 || command instanceof InternalCommand.AdvanceRotation
                 || command instanceof InternalCommand.RecordRejection
                 || (command instanceof Command.RotateNodeKey && byNode)
-                || (actor.kind() == Actor.Kind.PEER && rejected);
+                || (rejected
+                        && (actor.kind() == Actor.Kind.PEER
+                                || (actor.user() != null && actor.user().role() == null)));
     }
 
     private static Instant later(Instant a, Instant b) {

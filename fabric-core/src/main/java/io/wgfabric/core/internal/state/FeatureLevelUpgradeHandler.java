@@ -9,6 +9,7 @@ import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.Event;
+import io.wgfabric.core.internal.command.InternalCommand;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -16,10 +16,11 @@ import io.wgfabric.api.internal.state.NodeRoutingConfig;
 import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.node.NodeOwner;
 import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.node.NodeState;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.internal.state.InternalCommand.JoinNode;
+import io.wgfabric.core.internal.command.InternalCommand.JoinNode;
 import io.wgfabric.core.internal.state.model.AddressAllocator;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -34,7 +35,7 @@ final class JoinHandler {
 
     static CommandHandlerResult join(StateTransaction tx, Actor actor, JoinNode command) {
         Token token = command.token() == null ? null : tx.tokens.get(command.token());
-        NodeName name = nameOf(command.node(), command.name(), token);
+        NodeName name = nameOf(tx, command.node(), command.name(), token);
         NameOrigin origin = NameGuard.originOf(token, name);
         CommandHandlerResult rejection = validate(tx, actor, command, name, origin, token);
         if (rejection != null) {
@@ -48,6 +49,7 @@ final class JoinHandler {
         consumeToken(tx, token, command.node());
         boolean pending = token != null && token.needsApproval();
         SortedSet<String> tags = token == null ? Collections.emptySortedSet() : token.tags();
+        NodeOwner owner = UserHandler.ownerFor(tx, token);
         tx.addNode(new Node(
                 command.node(),
                 name,
@@ -59,26 +61,27 @@ final class JoinHandler {
                         tx.time,
                         token != null && token.ephemeral(),
                         token == null ? null : token.grace(),
+                        null,
+                        owner,
                         null),
                 initialStatus(tx, token, name),
                 new Node.KeyState(PresharedKeyHandler.withActiveGeneration(tx, command.keys()), null, null),
                 new Node.Connectivity(command.endpoints(), command.services(), NodeRoutingConfig.NONE, false),
                 origin));
-        return accepted(
-                command.node(),
-                MessageCode.NODE_JOINED,
+        Message detail = MessageCode.NODE_JOINED.with(
                 name,
                 command.role().text(),
                 addresses,
                 token == null ? "" : MessageCode.SUFFIX_TOKEN.with(token.id()),
                 pending ? MessageCode.SUFFIX_PENDING_APPROVAL.with() : "");
+        return accepted(command.node(), UserHandler.withOwner(detail, owner));
     }
 
     static void consumeToken(StateTransaction tx, @Nullable Token token, NodeId node) {
         if (token != null) {
             tx.tokens = tx.tokens.plus(
                     token.id(),
-                    token.withUse(StateTransaction.joinedNodes(token).plus(node)));
+                    token.withUse(StateTransaction.joinedNodes(token).plus(node), tx.time));
         }
     }
 
@@ -95,11 +98,14 @@ final class JoinHandler {
     }
 
     /** Returns the name of a joining node: that of its token, or else the requested name, or else its ID. */
-    static NodeName nameOf(NodeId node, @Nullable NodeName requestedName, @Nullable Token token) {
+    static NodeName nameOf(StateTransaction tx, NodeId node, @Nullable NodeName requestedName, @Nullable Token token) {
         if (token != null && token.name() != null) {
             return token.name();
         }
-        return requestedName != null ? requestedName : new NodeName(node.text());
+        if (requestedName == null) {
+            return new NodeName(node.text());
+        }
+        return token != null && token.isExchanged() ? NameGuard.availableName(tx, node, requestedName) : requestedName;
     }
 
     private static @Nullable CommandHandlerResult validate(

@@ -11,8 +11,8 @@ import io.wgfabric.api.internal.state.KeyRotation.Phase;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.core.internal.command.Command.RotateNodeKey;
-import io.wgfabric.core.internal.state.InternalCommand.AdvanceRotation;
-import io.wgfabric.core.internal.state.InternalCommand.PublishKey;
+import io.wgfabric.core.internal.command.InternalCommand.AdvanceRotation;
+import io.wgfabric.core.internal.command.InternalCommand.PublishKey;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.function.Predicate;
@@ -41,8 +41,11 @@ final class KeyRotationHandler {
             return rejected(node.id(), Reason.INVALID, MessageCode.ROTATION_OF_PLAIN_NODE, node.name());
         }
         if (!node.isActive()) {
-            MessageCode code =
-                    node.isPending() ? MessageCode.ROTATION_OF_PENDING_NODE : MessageCode.ROTATION_OF_QUARANTINED_NODE;
+            MessageCode code = switch (node.state()) {
+                case PENDING -> MessageCode.ROTATION_OF_PENDING_NODE;
+                case EXPIRED -> MessageCode.NODE_IS_EXPIRED;
+                default -> MessageCode.ROTATION_OF_QUARANTINED_NODE;
+            };
             return rejected(node.id(), Reason.NODE_WRONG_STATE, code, node.name());
         }
         if (node.rotation() != null) {

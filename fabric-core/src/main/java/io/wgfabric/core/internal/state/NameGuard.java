@@ -32,7 +32,26 @@ import org.jspecify.annotations.Nullable;
  * <p>Each {@code validate} method returns a rejection, or null if the command may proceed.
  */
 final class NameGuard {
+    private static final int SUFFIX_LENGTH = 6;
+    private static final int MAX_PREFIX_LENGTH = 62 - SUFFIX_LENGTH;
+
     private NameGuard() {}
+
+    /** Returns the requested name if a node may choose it, and otherwise that name with a part of the node's ID. */
+    static NodeName availableName(StateTransaction tx, NodeId node, NodeName name) {
+        if (NodeCommandHandler.validateName(tx, node, name) == null
+                && !isProtected(tx, name)
+                && !hasUsableToken(tx, name)) {
+            return name;
+        }
+        String prefix = name.text().substring(0, Math.min(name.text().length(), MAX_PREFIX_LENGTH));
+        return new NodeName(prefix + "-" + node.text().substring(node.text().length() - SUFFIX_LENGTH));
+    }
+
+    /** Returns whether a retained policy version grants something to the user with this name. */
+    static boolean isUserReferenced(StateTransaction tx, String name) {
+        return selectors(tx).anyMatch(new PolicySelector(PolicySelector.Kind.USER, name)::equals);
+    }
 
     static @Nullable CommandHandlerResult validateNotReserved(Object subject, NodeName name) {
         return name.isReserved() ? rejected(subject, Reason.INVALID, name.reservedError()) : null;
@@ -68,7 +87,7 @@ final class NameGuard {
                 .filter(name -> holderOf(tx, name)
                         .filter(node -> node.isSelfNamed() && !node.isPending())
                         // A node that was quarantined while pending must not block changes to the policy.
-                        .filter(node -> node.isActive() || !isProtected(tx, name))
+                        .filter(node -> node.isActive() || node.isExpired() || !isProtected(tx, name))
                         .isPresent())
                 .toList();
         return unapproved.isEmpty()
@@ -110,8 +129,7 @@ final class NameGuard {
     }
 
     private static boolean hasUsableToken(StateTransaction tx, NodeName name) {
-        return tx.tokens.values().stream()
-                .anyMatch(token -> name.equals(token.name()) && TokenHandler.isUsable(token, tx.time));
+        return tx.tokens.values().stream().anyMatch(token -> name.equals(token.name()) && token.isUsableAt(tx.time));
     }
 
     private static Optional<Node> holderOf(StateTransaction tx, NodeName name) {

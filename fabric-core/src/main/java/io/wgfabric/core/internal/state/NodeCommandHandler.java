@@ -14,20 +14,26 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodeState;
+import io.wgfabric.api.node.TagGrant;
+import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.Command.ApproveNode;
 import io.wgfabric.core.internal.command.Command.RemoveNode;
 import io.wgfabric.core.internal.command.Command.RenameNode;
 import io.wgfabric.core.internal.command.Command.RenewDevice;
 import io.wgfabric.core.internal.command.Command.RenewNode;
 import io.wgfabric.core.internal.command.Command.TagNode;
-import io.wgfabric.core.internal.state.InternalCommand.UpdateNode;
+import io.wgfabric.core.internal.command.InternalCommand;
+import io.wgfabric.core.internal.command.InternalCommand.UpdateNode;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.pcollections.TreePSet;
 
 /** Handles the commands that change an existing node. They approve, update, remove, renew, rename or tag it. */
 final class NodeCommandHandler {
@@ -43,7 +49,7 @@ final class NodeCommandHandler {
         if (node == null) {
             return nodeNotFound(command.node());
         }
-        if (!node.isPending() && !(node.isActive() && node.isSelfNamed())) {
+        if (!node.isPending() && (node.isQuarantined() || !node.isSelfNamed())) {
             MessageCode code =
                     node.isQuarantined() ? MessageCode.APPROVAL_OF_QUARANTINED_NODE : MessageCode.NODE_NOT_PENDING;
             return rejected(node.id(), Reason.NODE_WRONG_STATE, code, node.name());
@@ -53,6 +59,7 @@ final class NodeCommandHandler {
                 node.isPending()
                         ? approved.withState(NodeState.ACTIVE, tx.time, MessageCode.APPROVED.with(), null, tx.actor)
                         : approved);
+        UserHandler.updateAccess(tx, node.id());
         return accepted(node.id(), MessageCode.NODE_NAME, node.name());
     }
 
@@ -111,13 +118,24 @@ final class NodeCommandHandler {
         if (isLastActiveManager(tx, node)) {
             return lastManagerRejection(node.id(), MessageCode.LAST_MANAGER_REMOVAL);
         }
-        tx.removeNode(node, command.reason());
-        SubnetRoutingHandler.failOverRoutes(tx, node);
+        delete(tx, node, command.reason());
+        return accepted(
+                node.id(),
+                UserHandler.withOwner(MessageCode.NODE_REMOVED.with(node.name(), command.reason()), node.owner()));
+    }
+
+    static void delete(StateTransaction tx, Node node, Message reason) {
+        tx.removeNode(node, reason);
         PresharedKeyHandler.deleteUnusedSecrets(tx);
+        handOver(tx, node);
+    }
+
+    /** Passes on the routes of a node that is no longer active, and its turn to rotate keys. Takes its previous record. */
+    static void handOver(StateTransaction tx, Node node) {
+        SubnetRoutingHandler.failOverRoutes(tx, node);
         if (node.rotation() != null) {
             KeyRotationHandler.resumeWaiting(tx);
         }
-        return accepted(node.id(), MessageCode.NODE_REMOVED, node.name(), command.reason());
     }
 
     /** Handles an operator's approval to renew a node's expired certificate. Resets the node's status timestamp. */
@@ -128,6 +146,9 @@ final class NodeCommandHandler {
         }
         if (node.isManager()) {
             return rejected(node.id(), Reason.INVALID, MessageCode.RENEWAL_OF_MANAGER, node.name());
+        }
+        if (node.isExpired()) {
+            return rejected(node.id(), Reason.NODE_WRONG_STATE, MessageCode.NODE_IS_EXPIRED, node.name());
         }
         if (!node.isActive()) {
             MessageCode code =
@@ -233,8 +254,62 @@ final class NodeCommandHandler {
         if (error != null) {
             return rejected(node.id(), Reason.INVALID, error);
         }
-        tx.updateNode(node.withTags(Collections.unmodifiableSortedSet(new TreeSet<>(command.tags()))));
+        setTags(tx, node, command.tags());
         return accepted(node.id(), MessageCode.TAGS_CHANGED, node.tags(), command.tags());
+    }
+
+    /** A temporary tag that stays keeps its expiry. */
+    private static void setTags(StateTransaction tx, Node node, Set<String> tags) {
+        tx.updateNode(node.withTags(Collections.unmodifiableSortedSet(new TreeSet<>(tags))));
+        tx.access = tx.access.minusGrants(node.id(), tag -> !tags.contains(tag));
+    }
+
+    static CommandHandlerResult grantTag(StateTransaction tx, Command.GrantTag command) {
+        Node node = tx.nodes().get(command.node());
+        if (node == null) {
+            return nodeNotFound(command.node());
+        }
+        String tag = command.tag();
+        Set<String> tags = TreePSet.from(node.tags()).plus(tag);
+        Message error = TokenHandler.validate(tags);
+        error = error == null ? TokenHandler.validateGrant(command.duration(), command.reason()) : error;
+        if (error != null) {
+            return rejected(node.id(), Reason.INVALID, error);
+        }
+        if (node.tags().contains(tag) && tx.access.findGrant(node.id(), tag).isEmpty()) {
+            return rejected(node.id(), Reason.NODE_WRONG_STATE, MessageCode.TAG_IS_PERMANENT, node.name(), tag);
+        }
+        var grant = new TagGrant(
+                node.id(), tag, tx.time.plus(command.duration()), UserHandler.registerCreator(tx, command.reason()));
+        setTags(tx, node, tags);
+        tx.access = tx.access.minusGrants(node.id(), tag::equals).plusGrant(grant);
+        return accepted(
+                node.id(),
+                UserHandler.withOwner(
+                        MessageCode.TAG_GRANTED.with(node.name(), tag, grant.expires(), command.reason()),
+                        node.owner()));
+    }
+
+    static CommandHandlerResult expireTag(StateTransaction tx, InternalCommand.ExpireTag command) {
+        TagGrant grant = tx.access.findGrant(command.node(), command.tag()).orElse(null);
+        if (grant == null || tx.time.isBefore(grant.expires())) {
+            return rejected(command.node(), Reason.NODE_WRONG_STATE, MessageCode.NOT_EXPIRED);
+        }
+        Node node = Objects.requireNonNull(tx.nodes().get(grant.node()));
+        removeTag(tx, node.id(), grant.tag());
+        Message detail = MessageCode.TAG_GRANT_ENDED.with(
+                grant.tag(),
+                node.name(),
+                grant.provenance().creatorName(),
+                Objects.requireNonNull(grant.provenance().description()));
+        return accepted(node.id(), UserHandler.withOwner(detail, node.owner()));
+    }
+
+    static void removeTag(StateTransaction tx, NodeId id, String tag) {
+        Node node = tx.nodes().get(id);
+        if (node != null) {
+            setTags(tx, node, TreePSet.from(node.tags()).minus(tag));
+        }
     }
 
     static boolean isLastActiveManager(StateTransaction tx, Node node) {

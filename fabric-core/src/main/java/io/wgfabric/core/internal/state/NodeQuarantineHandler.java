@@ -13,7 +13,7 @@ import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.node.NodeState;
 import io.wgfabric.core.internal.command.Command.QuarantineNode;
 import io.wgfabric.core.internal.command.Command.ReleaseNode;
-import io.wgfabric.core.internal.state.InternalCommand.EndQuarantine;
+import io.wgfabric.core.internal.command.InternalCommand.EndQuarantine;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -60,9 +60,7 @@ final class NodeQuarantineHandler {
         }
         Instant until = period == null ? null : tx.time.plus(period).truncatedTo(ChronoUnit.MILLIS);
         applyQuarantine(tx, node, Message.text(command.reason()), until);
-        if (node.rotation() != null) {
-            KeyRotationHandler.resumeWaiting(tx);
-        }
+
         return until == null
                 ? accepted(node.id(), MessageCode.TEXT, command.reason())
                 : accepted(node.id(), MessageCode.QUARANTINED_UNTIL, command.reason(), until);
@@ -76,7 +74,7 @@ final class NodeQuarantineHandler {
         Message reason = MessageCode.QUARANTINED_WITH_TOKEN.with(token.id());
         int count = 0;
         boolean skippedLastManager = false;
-        boolean abortedRotation = false;
+
         for (NodeId id : token.nodes()) {
             Node node = tx.nodes().get(id);
             if (node == null || (node.isQuarantined() && node.status().until() == null)) {
@@ -86,20 +84,18 @@ final class NodeQuarantineHandler {
                 skippedLastManager = true;
                 continue;
             }
-            abortedRotation |= node.rotation() != null;
+
             applyQuarantine(tx, node, reason, null);
             count++;
         }
-        if (abortedRotation) {
-            KeyRotationHandler.resumeWaiting(tx);
-        }
+
         return MessageCode.NODES_QUARANTINED.with(
                 count, skippedLastManager ? MessageCode.SUFFIX_LAST_MANAGER_SKIPPED : "");
     }
 
-    private static void applyQuarantine(StateTransaction tx, Node node, Message reason, @Nullable Instant until) {
+    static void applyQuarantine(StateTransaction tx, Node node, Message reason, @Nullable Instant until) {
         tx.updateNode(node.withRotation(null).withState(NodeState.QUARANTINED, tx.time, reason, until, tx.actor));
-        SubnetRoutingHandler.failOverRoutes(tx, node);
+        NodeCommandHandler.handOver(tx, node);
     }
 
     static CommandHandlerResult release(StateTransaction tx, ReleaseNode command) {
@@ -147,5 +143,6 @@ final class NodeQuarantineHandler {
 
     private static void activate(StateTransaction tx, Node node, MessageCode cause) {
         tx.updateNode(node.withState(NodeState.ACTIVE, tx.time, cause.with(), null, tx.actor));
+        UserHandler.updateAccess(tx, node.id());
     }
 }

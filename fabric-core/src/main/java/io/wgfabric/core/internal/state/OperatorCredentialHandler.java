@@ -4,17 +4,26 @@ import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
 import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.Message;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.api.internal.state.Operator;
+import io.wgfabric.api.internal.state.OperatorId;
+import io.wgfabric.api.internal.state.User;
+import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.Command.CreateOperator;
 import io.wgfabric.core.internal.command.Command.RevokeOperator;
 import io.wgfabric.core.internal.command.Event;
-import io.wgfabric.core.internal.state.InternalCommand.SetIdentityProviderWithSecret;
+import io.wgfabric.core.internal.command.InternalCommand;
+import io.wgfabric.core.internal.command.InternalCommand.SetIdentityProviderWithSecret;
+import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Handles the commands for operators (API credentials) and the identity provider. One admin must always remain. */
@@ -40,9 +49,59 @@ final class OperatorCredentialHandler {
                     MessageCode.OPERATOR_LIMIT_REACHED,
                     ClusterLimits.MAX_OPERATORS);
         }
-        tx.operators = tx.operators.plus(operator.id(), operator);
+        Message error = validateLimits(command);
+        if (error != null) {
+            return rejected(operator.id(), Reason.INVALID, error);
+        }
+        CommandHandlerResult owner = command.owner() == null ? null : UserHandler.resolveOwner(tx, command.owner());
+        if (owner != null && owner.isRejected()) {
+            return owner;
+        }
+        tx.operators = tx.operators.plus(
+                operator.id(),
+                new Operator(
+                        operator.id(),
+                        operator.name(),
+                        operator.role(),
+                        operator.secretHash(),
+                        operator.tags(),
+                        owner == null ? null : owner.subject(),
+                        command.ttl() == null ? null : tx.time.plus(command.ttl()),
+                        UserHandler.registerCreator(tx, command.description())));
         tx.events.add(new Event.OperatorCreated(operator.id()));
-        return acceptedFor(operator);
+        return acceptedFor(tx, Objects.requireNonNull(tx.operators.get(operator.id())));
+    }
+
+    private static @Nullable Message validateLimits(CreateOperator command) {
+        Set<String> tags = command.operator().tags();
+        if (tags != null && (tags.isEmpty() || command.operator().role() != OperatorRole.OPERATOR)) {
+            return MessageCode.CREDENTIAL_TAGS_INVALID.with();
+        }
+        Message error = tags == null ? null : TokenHandler.validate(tags);
+        return error != null ? error : TokenHandler.validateGrant(command.ttl(), command.description());
+    }
+
+    /** Returns the credential with which the current command was submitted, if any. */
+    static @Nullable Operator ofActor(StateTransaction tx) {
+        return tx.actor.kind() == Actor.Kind.OPERATOR && OperatorId.isValid(tx.actor.id())
+                ? tx.operators.get(new OperatorId(tx.actor.id()))
+                : null;
+    }
+
+    static void recordUseByActor(StateTransaction tx) {
+        setLastUsed(tx, ofActor(tx), tx.time);
+    }
+
+    static CommandHandlerResult recordUse(StateTransaction tx, InternalCommand.RecordCredentialUse command) {
+        setLastUsed(tx, tx.operators.get(command.operator()), Collections.min(List.of(command.time(), tx.time)));
+        return accepted(command.operator(), MessageCode.EMPTY);
+    }
+
+    private static void setLastUsed(StateTransaction tx, @Nullable Operator operator, Instant time) {
+        if (operator != null && operator.provenance() != null) {
+            tx.operators = tx.operators.plus(
+                    operator.id(), operator.withProvenance(operator.provenance().withLastUsed(time)));
+        }
     }
 
     static CommandHandlerResult setProvider(StateTransaction tx, Command.SetIdentityProvider command) {
@@ -74,6 +133,7 @@ final class OperatorCredentialHandler {
 
     private static CommandHandlerResult storeProvider(StateTransaction tx, @Nullable IdentityProvider provider) {
         tx.cluster = tx.requireCluster().withProvider(provider);
+        UserHandler.updateAllNodes(tx);
         tx.events.add(new Event.IdentityProviderSet());
         return provider == null
                 ? accepted("identity-provider", MessageCode.PROVIDER_REMOVED)
@@ -87,18 +147,24 @@ final class OperatorCredentialHandler {
                     command.operator(), Reason.OPERATOR_UNKNOWN, MessageCode.OPERATOR_NOT_FOUND, command.operator());
         }
         long admins = tx.operators.values().stream()
-                .filter(other -> other.role() == OperatorRole.ADMIN)
+                .filter(Operator::isPermanentAdmin)
                 .count();
-        if (operator.role() == OperatorRole.ADMIN && admins == 1) {
+        if (operator.isPermanentAdmin() && admins == 1) {
             return rejected(operator.id(), Reason.LAST_ADMIN, MessageCode.LAST_ADMIN, operator.name());
         }
-        tx.operators = tx.operators.minus(operator.id());
-        tx.events.add(new Event.OperatorRevoked(operator.id()));
-        return acceptedFor(operator);
+        delete(tx, operator.id());
+        return acceptedFor(tx, operator);
     }
 
-    private static CommandHandlerResult acceptedFor(Operator operator) {
-        String role = operator.role().text();
-        return accepted(operator.id(), MessageCode.OPERATOR_NAME_AND_ROLE, operator.name(), role);
+    static void delete(StateTransaction tx, OperatorId id) {
+        tx.operators = tx.operators.minus(id);
+        tx.events.add(new Event.OperatorRevoked(id));
+    }
+
+    private static CommandHandlerResult acceptedFor(StateTransaction tx, Operator operator) {
+        User owner = operator.owner() == null ? null : tx.access.findUser(operator.owner());
+        Message detail = MessageCode.OPERATOR_NAME_AND_ROLE.with(
+                operator.name(), operator.role().text());
+        return accepted(operator.id(), UserHandler.withOwner(detail, owner == null ? null : owner.toOwner(null)));
     }
 }

@@ -10,17 +10,23 @@ import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.internal.state.OperatorId;
+import io.wgfabric.api.internal.state.Token;
+import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.Event;
+import io.wgfabric.core.internal.command.InternalCommand;
+import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Checks whether a caller, such as an operator or a node, is permitted to submit a command. The check runs inside the
  * state machine, so an in-flight command from a node or operator that has just been removed is also rejected.
  *
- * <p>A node can change only itself, and a token holder can only join. Operators and managers can change everything
+ * <p>A node can change only itself, a user without a role only their own nodes, and a token holder can only
+ * join. Operators and managers can change everything
  * except keys, pools and operators, which require an admin. Internal steps, such as bootstrap and advancing a rotation,
  * are reserved for the system actor and the embedding application; recovery is reserved for the system actor.
  *
@@ -87,13 +93,60 @@ final class PermissionChecker {
         if (tx.cluster == null && !bootstrap) {
             return rejected(requirement.subject(), Reason.NOT_BOOTSTRAPPED, MessageCode.CLUSTER_MISSING);
         }
-        if (isAllowed(tx, actor, requirement)) {
+        Operator credential = OperatorCredentialHandler.ofActor(tx);
+        if (credential != null
+                && credential.tags() != null
+                && !staysWithinTags(tx, command, requirement.subject(), credential.tags())) {
+            return rejected(
+                    requirement.subject(),
+                    Reason.NOT_ALLOWED,
+                    MessageCode.CREDENTIAL_LIMITED_TO_TAGS,
+                    credential.tags());
+        }
+        if (isAllowed(tx, actor, requirement) || isSelfService(tx, actor, command)) {
             CommandHandlerResult levelRejection =
                     FeatureLevelUpgradeHandler.validate(tx, requirement.subject(), command);
             return levelRejection == null ? accepted(requirement.subject(), MessageCode.EMPTY) : levelRejection;
         }
         MessageCode code = admitsManager(tx, command) ? MessageCode.MANAGER_NEEDS_ADMIN : MessageCode.PERMISSION_DENIED;
         return rejected(requirement.subject(), Reason.NOT_ALLOWED, code);
+    }
+
+    /** Returns whether a user manages their own nodes, which needs no role. */
+    private static boolean isSelfService(StateTransaction tx, Actor actor, Command command) {
+        if (actor.kind() != Actor.Kind.USER) {
+            return false;
+        }
+        Node removed = command instanceof Command.RemoveNode remove ? tx.nodes().get(remove.node()) : null;
+        return (removed != null && removed.isOwnedBy(actor.id()))
+                || command instanceof InternalCommand.SignInUser
+                || command instanceof InternalCommand.EnrollNode
+                || command instanceof InternalCommand.RenewSignIn;
+    }
+
+    /** Names, addresses, routes and owners can grant access too, so a credential that is limited to tags cannot assign them. */
+    private static boolean staysWithinTags(StateTransaction tx, Command command, Object subject, Set<String> allowed) {
+        Predicate<Set<String>> isWithin = tags -> !tags.isEmpty() && allowed.containsAll(tags);
+        if (command instanceof InternalCommand.CreateToken create) {
+            return isWithin.test(create.tags())
+                    && create.name() == null
+                    && create.address() == null
+                    && create.owner() == null;
+        }
+        if (command instanceof Command.RevokeToken revoke) {
+            Token token = tx.tokens.get(revoke.token());
+            return token != null && isWithin.test(token.tags()) && !revoke.cascade();
+        }
+        Node node = subject instanceof NodeId id ? tx.nodes().get(id) : null;
+        if (node == null || node.isManager() || node.owner() != null || !isWithin.test(node.tags())) {
+            return false;
+        }
+        return command instanceof Command.RemoveNode
+                || command instanceof Command.QuarantineNode
+                || command instanceof Command.ReleaseNode
+                || command instanceof Command.RotateNodeKey
+                || (command instanceof Command.TagNode tag && isWithin.test(tag.tags()))
+                || (command instanceof Command.GrantTag grant && allowed.contains(grant.tag()));
     }
 
     /** Returns whether the actor of the current command has the rights of an admin. */
@@ -136,22 +189,30 @@ final class PermissionChecker {
 
     private static boolean isOperator(StateTransaction tx, String id, OperatorRole minAccess) {
         Operator operator = OperatorId.isValid(id) ? tx.operators.get(new OperatorId(id)) : null;
-        return operator != null && operator.role().compareTo(minAccess) >= 0;
+        return operator != null
+                && operator.isValidAt(tx.time)
+                && operator.role().compareTo(minAccess) >= 0;
     }
 
     /**
-     * Returns whether a signed-in user has the required role. Users are not stored in the state, so this trusts
+     * Returns whether a signed-in user has the required role. Roles are not stored in the state, so this trusts
      * the manager that verified the provider's token.
      */
     private static boolean isUser(StateTransaction tx, Actor.@Nullable User user, OperatorRole minAccess) {
         return tx.cluster != null
                 && tx.cluster.provider() != null
                 && user != null
+                && user.role() != null
+                && !isRemoved(tx.access.findUser(user.id()))
                 && user.role().compareTo(minAccess) >= 0;
     }
 
     private static boolean isActiveManager(StateTransaction tx, String id) {
         Node node = NodeId.isValid(id) ? tx.nodes().get(new NodeId(id)) : null;
         return node != null && node.isManager() && node.isActive();
+    }
+
+    private static boolean isRemoved(@Nullable User user) {
+        return user != null && user.removed() != null;
     }
 }

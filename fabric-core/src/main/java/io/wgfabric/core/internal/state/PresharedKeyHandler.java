@@ -12,7 +12,7 @@ import io.wgfabric.api.internal.state.PresharedKeyState;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.core.internal.command.Event;
-import io.wgfabric.core.internal.state.InternalCommand.SetPresharedKeys;
+import io.wgfabric.core.internal.command.InternalCommand.SetPresharedKeys;
 import java.util.TreeSet;
 
 /**

@@ -10,7 +10,7 @@ import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.SealingKeyState;
 import io.wgfabric.core.internal.command.Event;
-import io.wgfabric.core.internal.state.InternalCommand.RotateSealingKey;
+import io.wgfabric.core.internal.command.InternalCommand.RotateSealingKey;
 import java.util.Collection;
 import java.util.Objects;
 import java.util.TreeMap;

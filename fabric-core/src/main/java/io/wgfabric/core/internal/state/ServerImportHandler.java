@@ -14,6 +14,7 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.core.internal.command.AgentlessDeviceSpec;
 import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.InternalCommand;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

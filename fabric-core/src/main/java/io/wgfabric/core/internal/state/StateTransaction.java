@@ -20,6 +20,7 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.command.Event;
+import io.wgfabric.core.internal.state.model.AccessTable;
 import io.wgfabric.core.internal.state.model.AddressAllocator;
 import io.wgfabric.core.internal.state.model.AuditLogHashChain;
 import io.wgfabric.core.internal.state.model.FabricState;
@@ -40,6 +41,9 @@ import org.pcollections.TreePSet;
  * single call of {@link FabricStateMachine#apply}.
  */
 final class StateTransaction {
+    /** The state before the command. */
+    final FabricState original;
+
     final Revision revision;
     final Actor actor;
     final List<Event> events = new ArrayList<>();
@@ -53,6 +57,7 @@ final class StateTransaction {
     SealingKeyState sealing;
     TreePMap<SigningKeyType, SigningKeyVersions> signing;
     TreePMap<OperatorId, Operator> operators;
+    AccessTable access;
     NodeTable nodeTable;
     TreePMap<TokenId, Token> tokens;
     AddressAllocator addresses;
@@ -64,6 +69,8 @@ final class StateTransaction {
         this.revision = revision;
         this.time = time;
         this.actor = actor;
+        original = state;
+        access = state.access();
         cluster = state.cluster();
         secrets = state.keyring().secrets();
         publicKeys = state.keyring().publicKeys();
@@ -91,7 +98,8 @@ final class StateTransaction {
                 addresses,
                 requests,
                 audit,
-                nodeAudit);
+                nodeAudit,
+                access);
     }
 
     /** Returns the cluster-wide settings. Only the bootstrap command passes the permission check before they exist. */
@@ -132,6 +140,7 @@ final class StateTransaction {
 
     void removeNode(Node node, Message cause) {
         nodeTable = nodeTable.minus(node);
+        access = access.minusGrants(node.id(), tag -> true);
         secrets = secrets.minus(AgentlessDeviceHandler.pskSecretName(node.id()));
         for (Address address : node.addresses()) {
             addresses = addresses.release(address, time.plus(ClusterLimits.ADDRESS_COOLDOWN));

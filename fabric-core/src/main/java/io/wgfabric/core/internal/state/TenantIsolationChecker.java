@@ -6,12 +6,15 @@ import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Token;
+import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.InternalCommand;
+import io.wgfabric.core.internal.state.model.AccessTable;
 import io.wgfabric.core.internal.state.model.FabricState;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -39,6 +42,10 @@ final class TenantIsolationChecker {
     /** The commands that are checked whatever their arguments. */
     private static final Set<Class<?>> CHECKED_COMMANDS = Set.of(
             Command.TagNode.class,
+            Command.GrantTag.class,
+            Command.SetJoinRules.class,
+            Command.SetUserGroups.class,
+            Command.RenameUser.class,
             Command.RenameNode.class,
             Command.ApproveNode.class,
             Command.ApproveRoutes.class,
@@ -59,7 +66,8 @@ final class TenantIsolationChecker {
     private final SortedMap<String, NavigableSet<String>> tenantsBySelector = new TreeMap<>();
     private final List<Map.Entry<Prefix, String>> tenantNetworks = new ArrayList<>();
 
-    private TenantIsolationChecker(Cluster cluster, Collection<Node> nodes, Collection<Token> tokens, Instant now) {
+    private TenantIsolationChecker(
+            Cluster cluster, Collection<Node> nodes, Collection<Token> tokens, AccessTable access, Instant now) {
         rules = cluster.accessPolicy().map(AccessPolicy::expandedRules).orElse(List.of());
         pools = cluster.pools();
         cluster.accessPolicy().stream()
@@ -74,7 +82,7 @@ final class TenantIsolationChecker {
                 tenant -> List.of("*", "role:peer", "tag:" + tenant).forEach(selector -> addMatch(selector, tenant)));
         for (Node node : nodes) {
             boolean isExitNode = node.routing().approved().stream().anyMatch(route -> route.length() == 0);
-            for (String tenant : addMember(node.id().text(), node.role(), node.tags(), node.isHub() || isExitNode)) {
+            for (String tenant : addMember(node.id().text(), node.role(), node.labels(), node.isHub() || isExitNode)) {
                 if (!node.isPending()) {
                     addMatch("node:" + node.name(), tenant);
                 }
@@ -83,9 +91,17 @@ final class TenantIsolationChecker {
                         .forEach(network -> tenantNetworks.add(Map.entry(network, tenant)));
             }
         }
+        access.joinRules()
+                .forEach(stored -> addMember(
+                        "join rule " + stored.rule().name(),
+                        NodeRole.PEER,
+                        stored.rule().tags(),
+                        false));
         for (Token token : tokens) {
-            if (TokenHandler.isUsable(token, now)) {
-                for (String tenant : addMember(token.id().text(), token.role(), token.tags(), false)) {
+            if (token.isUsableAt(now)) {
+                User owner = token.owner() == null ? null : access.findUser(token.owner());
+                Set<String> labels = PolicySelector.labelsOf(token.tags(), owner == null ? null : owner.toOwner(null));
+                for (String tenant : addMember(token.id().text(), token.role(), labels, false)) {
                     if (token.name() != null) {
                         addMatch("node:" + token.name(), tenant);
                     }
@@ -103,8 +119,9 @@ final class TenantIsolationChecker {
             return null;
         }
         var before = new TenantIsolationChecker(
-                state.cluster(), state.nodes().values(), state.tokens().values(), tx.time);
-        var after = new TenantIsolationChecker(tx.requireCluster(), tx.nodes().values(), tx.tokens.values(), tx.time);
+                state.cluster(), state.nodes().values(), state.tokens().values(), state.access(), tx.time);
+        var after = new TenantIsolationChecker(
+                tx.requireCluster(), tx.nodes().values(), tx.tokens.values(), tx.access, tx.time);
         for (String tenant : before.populated) {
             if (!after.tenants.contains(tenant)) {
                 return MessageCode.TENANT_RULE_REMOVED.with(tenant, MessageCode.HINT_CONFIRM_MERGE);
@@ -131,6 +148,7 @@ final class TenantIsolationChecker {
         if (command instanceof InternalCommand.CreateToken token) {
             // The check scans all nodes, so skip the common token that grants nothing besides the tenant's tag.
             return token.tags().size() > 1
+                    || token.owner() != null
                     || token.role() != NodeRole.PEER
                     || token.address() != null
                     || token.name() != null;
@@ -149,7 +167,7 @@ final class TenantIsolationChecker {
         for (String tenant : own) {
             populated.add(tenant);
             addMatch("role:" + (role == NodeRole.MGMT ? "manager" : role.text()), tenant);
-            tags.forEach(tag -> addMatch("tag:" + tag, tenant));
+            tags.forEach(tag -> addMatch(PolicySelector.ofLabel(tag).toString(), tenant));
         }
         return own;
     }

@@ -10,6 +10,7 @@ import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
+import io.wgfabric.core.internal.command.InternalCommand;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

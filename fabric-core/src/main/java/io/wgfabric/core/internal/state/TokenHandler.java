@@ -4,7 +4,6 @@ import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
 import io.wgfabric.api.CommandRejection.Reason;
-import io.wgfabric.api.TokenInfo;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
@@ -12,9 +11,10 @@ import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.Token;
+import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.core.internal.command.Command.RevokeToken;
 import io.wgfabric.core.internal.command.Event;
-import io.wgfabric.core.internal.state.InternalCommand.CreateToken;
+import io.wgfabric.core.internal.command.InternalCommand.CreateToken;
 import io.wgfabric.core.internal.state.model.CommandEnvelope;
 import java.time.Duration;
 import java.time.Instant;
@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.TreePSet;
@@ -58,7 +59,12 @@ final class TokenHandler {
                 return rejected(command.token(), Reason.ADDRESS_TAKEN, addressError);
             }
         }
-        if (tx.tokens.size() >= ClusterLimits.MAX_TOKENS && !evictUnusableToken(tx)) {
+        CommandHandlerResult owner =
+                command.owner() == null ? null : resolveOwner(tx, command.owner(), command.groups());
+        if (owner != null && owner.isRejected()) {
+            return owner;
+        }
+        if (isFull(tx) && !evictUnusableToken(tx)) {
             return rejected(
                     command.token(), Reason.LIMIT_REACHED, MessageCode.TOKEN_LIMIT_REACHED, ClusterLimits.MAX_TOKENS);
         }
@@ -82,16 +88,49 @@ final class TokenHandler {
                         TreePSet.empty(),
                         command.needsApproval(),
                         command.grace(),
-                        name));
+                        name,
+                        owner == null ? null : owner.subject(),
+                        Token.Origin.OPERATOR,
+                        UserHandler.registerCreator(tx, command.description())));
         tx.events.add(new Event.TokenCreated(command.token()));
         Message detail = MessageCode.TOKEN_CREATED.with(
                 command.role().text(),
                 command.uses() == 0 ? MessageCode.UNLIMITED : command.uses(),
                 expires,
                 command.needsApproval() ? MessageCode.SUFFIX_APPROVAL_REQUIRED.with() : "");
+        detail = UserHandler.withOwner(detail, UserHandler.ownerFor(tx, tx.tokens.get(command.token())));
         return name == null
                 ? accepted(command.token(), detail)
                 : accepted(command.token(), MessageCode.TOKEN_CREATED_FOR_NAME, detail, name);
+    }
+
+    private static CommandHandlerResult resolveOwner(
+            StateTransaction tx, String idOrName, @Nullable SortedSet<String> groups) {
+        CommandHandlerResult owner = UserHandler.resolveOwner(tx, idOrName);
+        return owner.isRejected() ? owner : UserHandler.updateLocalUser(tx, owner.subject(), groups);
+    }
+
+    /** Exchanged tokens have their own limits, so that users and workloads cannot keep an operator from creating one. */
+    private static boolean isFull(StateTransaction tx) {
+        return tx.tokens.size() >= ClusterLimits.MAX_TOKENS
+                && tx.tokens.values().stream()
+                                .filter(token -> !token.isExchanged())
+                                .count()
+                        >= ClusterLimits.MAX_TOKENS;
+    }
+
+    /** Validates the optional lifetime and description of something that grants access. */
+    static @Nullable Message validateGrant(@Nullable Duration duration, @Nullable String description) {
+        if (duration != null
+                && (duration.toSeconds() < 1 || duration.compareTo(ClusterLimits.MAX_GRANT_DURATION) > 0)) {
+            return MessageCode.GRANT_DURATION_INVALID.with(ClusterLimits.MAX_GRANT_DURATION.toDays());
+        }
+        return description != null
+                        && (description.trim().isEmpty()
+                                || description.length() > ClusterLimits.MAX_REASON_LENGTH
+                                || description.chars().anyMatch(Character::isISOControl))
+                ? MessageCode.DESCRIPTION_INVALID.with(ClusterLimits.MAX_REASON_LENGTH)
+                : null;
     }
 
     static @Nullable Message validate(Set<String> tags) {
@@ -99,6 +138,9 @@ final class TokenHandler {
             return MessageCode.TAG_LIMIT_REACHED.with(ClusterLimits.MAX_TAGS);
         }
         for (String tag : tags) {
+            if (PolicySelector.isOwnerLabel(tag)) {
+                return MessageCode.TAG_RESERVED.with();
+            }
             if (tag.isEmpty()
                     || tag.length() > ClusterLimits.MAX_TAG_LENGTH
                     || !tag.chars().allMatch(c -> c > ' ' && c < 0x7f)) {
@@ -141,20 +183,18 @@ final class TokenHandler {
         if (command.address() != null && command.uses() != 1) {
             return MessageCode.TOKEN_ADDRESS_NEEDS_SINGLE_USE.with();
         }
-        return null;
+        if (command.owner() == null ? command.groups() != null : command.role() == NodeRole.MGMT) {
+            return MessageCode.OWNER_INVALID.with();
+        }
+        return validateGrant(null, command.description());
     }
 
     private static boolean evictUnusableToken(StateTransaction tx) {
         Optional<Token> unusable = tx.tokens.values().stream()
-                .filter(token -> token.nodes().isEmpty() && !isUsable(token, tx.time))
+                .filter(token -> token.nodes().isEmpty() && !token.isExchanged() && !token.isUsableAt(tx.time))
                 .findFirst();
         unusable.ifPresent(token -> tx.tokens = tx.tokens.minus(token.id()));
         return unusable.isPresent();
-    }
-
-    static boolean isUsable(Token token, Instant now) {
-        TokenInfo.State state = token.stateAt(now);
-        return state == TokenInfo.State.VALID || state == TokenInfo.State.NOT_YET_VALID;
     }
 
     static CommandHandlerResult revoke(StateTransaction tx, RevokeToken command) {
@@ -162,23 +202,21 @@ final class TokenHandler {
         if (token == null) {
             return rejected(command.token(), Reason.TOKEN_UNKNOWN, MessageCode.TOKEN_NOT_FOUND, command.token());
         }
-        token = markRevoked(tx, token);
+
         Message cascadeDetail =
                 command.cascade() ? NodeQuarantineHandler.quarantineJoinedNodes(tx, token) : MessageCode.EMPTY.with();
-        tx.events.add(new Event.TokenRevoked(token.id()));
+        markRevoked(tx, token);
         return accepted(token.id(), cascadeDetail);
     }
 
-    private static Token markRevoked(StateTransaction tx, Token token) {
-        if (token.revoked() != null) {
-            return token;
+    static void markRevoked(StateTransaction tx, Token token) {
+        tx.events.add(new Event.TokenRevoked(token.id()));
+        if (token.revoked() == null) {
+            tx.tokens = tx.tokens.plus(token.id(), token.withRevoked(tx.time));
+            if (token.address() != null) {
+                tx.addresses = tx.addresses.endTokenHold(token.address(), token.id());
+            }
         }
-        Token revoked = token.withRevoked(tx.time);
-        tx.tokens = tx.tokens.plus(revoked.id(), revoked);
-        if (revoked.address() != null) {
-            tx.addresses = tx.addresses.endTokenHold(revoked.address(), revoked.id());
-        }
-        return revoked;
     }
 
     /**
@@ -187,11 +225,9 @@ final class TokenHandler {
      */
     static int revokeCreatedUpTo(StateTransaction tx, Instant time) {
         List<Token> affected = tx.tokens.values().stream()
-                .filter(token -> !token.created().isAfter(time) && isUsable(token, tx.time))
+                .filter(token -> !token.created().isAfter(time) && token.isUsableAt(tx.time))
                 .toList();
-        for (Token token : affected) {
-            tx.events.add(new Event.TokenRevoked(markRevoked(tx, token).id()));
-        }
+        affected.forEach(token -> markRevoked(tx, token));
         return affected.size();
     }
 
@@ -211,7 +247,7 @@ final class TokenHandler {
             case VALID -> {
                 String tokenRole = token.role().text();
                 yield token.role() == role
-                        ? null
+                        ? validateOwner(tx, token)
                         : rejected(
                                 id,
                                 Reason.TOKEN_WRONG_ROLE,
@@ -222,5 +258,9 @@ final class TokenHandler {
                                 hint);
             }
         };
+    }
+
+    private static @Nullable CommandHandlerResult validateOwner(StateTransaction tx, Token token) {
+        return token.owner() == null ? null : UserHandler.validateNewNode(tx, token.id(), token.owner());
     }
 }

@@ -42,11 +42,11 @@ import io.wgfabric.core.internal.command.AgentlessDeviceSpec;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.command.Event;
-import io.wgfabric.core.internal.state.InternalCommand;
-import io.wgfabric.core.internal.state.InternalCommand.CreateToken;
-import io.wgfabric.core.internal.state.InternalCommand.JoinNode;
-import io.wgfabric.core.internal.state.InternalCommand.RotateSigningKey;
-import io.wgfabric.core.internal.state.InternalCommand.SetGateways;
+import io.wgfabric.core.internal.command.InternalCommand;
+import io.wgfabric.core.internal.command.InternalCommand.CreateToken;
+import io.wgfabric.core.internal.command.InternalCommand.JoinNode;
+import io.wgfabric.core.internal.command.InternalCommand.RotateSigningKey;
+import io.wgfabric.core.internal.command.InternalCommand.SetGateways;
 import io.wgfabric.core.internal.state.TestStateMachine;
 import io.wgfabric.core.internal.state.model.CommandEnvelope;
 import io.wgfabric.protocol.internal.access.FilterRule;
@@ -88,7 +88,8 @@ public final class GoldenFileFixtures {
             Duration.ofMinutes(5),
             "PEM",
             IdentityProvider.ClientAuthMethod.CLIENT_SECRET_BASIC,
-            Map.of("prompt", "login", "access_type", "offline"));
+            Map.of("prompt", "login", "access_type", "offline"),
+            null);
     public static final IdentityProvider PROVIDER = new IdentityProvider(
             "https://id.example.net/realms/staff",
             "fabric",
@@ -96,6 +97,7 @@ public final class GoldenFileFixtures {
             "groups",
             new TreeMap<>(Map.of("network", OperatorRole.ADMIN)),
             Duration.ofMinutes(5),
+            null,
             null,
             null,
             null);
@@ -190,10 +192,27 @@ public final class GoldenFileFixtures {
                         true,
                         true,
                         Duration.ofMinutes(20),
-                        new NodeName("db-1")));
+                        new NodeName("db-1"),
+                        null,
+                        null,
+                        null));
         commands.put(
                 "create-token-1-nulls",
-                new CreateToken(TOKEN, NodeRole.MGMT, null, hour, 0, new TreeSet<>(), null, false, false, null, null));
+                new CreateToken(
+                        TOKEN,
+                        NodeRole.MGMT,
+                        null,
+                        hour,
+                        0,
+                        new TreeSet<>(),
+                        null,
+                        false,
+                        false,
+                        null,
+                        null,
+                        null,
+                        null,
+                        null));
 
         commands.put("revoke-token-1", new Command.RevokeToken(TOKEN, true));
         NodeName m1 = new NodeName("m1");

@@ -21,13 +21,13 @@ import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.command.Fabric;
+import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.core.internal.log.RaftRole;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
-import io.wgfabric.core.internal.state.InternalCommand;
 import io.wgfabric.core.internal.state.TestStateMachine;
 import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
@@ -93,7 +93,20 @@ class NodeExpiryAndRotationTest {
     private void joinEphemeral(@Nullable Duration grace) {
         TokenId token = TokenId.of(1);
         submit(new InternalCommand.CreateToken(
-                token, NodeRole.PEER, null, Duration.ofDays(1), 0, new TreeSet<>(), null, true, false, grace, null));
+                token,
+                NodeRole.PEER,
+                null,
+                Duration.ofDays(1),
+                0,
+                new TreeSet<>(),
+                null,
+                true,
+                false,
+                grace,
+                null,
+                null,
+                null,
+                null));
         submit(
                 new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"),
                 TestStateMachine.joinNode(token, 1, NodeRole.PEER));

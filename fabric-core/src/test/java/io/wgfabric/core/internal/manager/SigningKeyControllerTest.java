@@ -9,11 +9,11 @@ import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.SigningKeyVersions;
 import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.InternalCommand;
+import io.wgfabric.core.internal.command.InternalCommand.RotateSigningKey;
 import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
-import io.wgfabric.core.internal.state.InternalCommand;
-import io.wgfabric.core.internal.state.InternalCommand.RotateSigningKey;
 import io.wgfabric.core.internal.state.TestStateMachine;
 import io.wgfabric.protocol.internal.Timing;
 import java.time.Duration;
@@ -91,7 +91,20 @@ class SigningKeyControllerTest {
     void keepsOldKeysWhileTheirTokensAreValid() {
         Duration lifetime = Duration.ofDays(300);
         submit(new InternalCommand.CreateToken(
-                TokenId.of(1), NodeRole.PEER, null, lifetime, 0, new TreeSet<>(), null, false, false, null, null));
+                TokenId.of(1),
+                NodeRole.PEER,
+                null,
+                lifetime,
+                0,
+                new TreeSet<>(),
+                null,
+                false,
+                false,
+                null,
+                null,
+                null,
+                null,
+                null));
         for (SigningKeyType key : new SigningKeyType[] {SigningKeyType.TOKEN, SigningKeyType.CA}) {
             rotate(key);
         }

@@ -20,7 +20,7 @@ import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.command.Command;
-import io.wgfabric.core.internal.state.InternalCommand;
+import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.core.internal.state.TestStateMachine;
 import io.wgfabric.core.internal.state.model.FabricState;
 import io.wgfabric.protocol.internal.FeatureLevels;
@@ -95,6 +95,9 @@ final class RandomStateCommandGenerator {
                 null,
                 false,
                 false,
+                null,
+                null,
+                null,
                 null,
                 null);
     }

@@ -7,7 +7,7 @@ import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
-import io.wgfabric.core.internal.state.InternalCommand;
+import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.core.internal.state.model.FabricState;
 import java.util.ArrayList;
 import java.util.List;

@@ -24,6 +24,7 @@ import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.command.Event;
+import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.core.internal.replica.ReplicatedStateView;
 import java.time.Duration;
 import java.util.List;
@@ -79,7 +80,20 @@ class AddressAllocationHandlerTest {
         TokenId id = TokenId.of(machine.state.tokens().size() + 100L);
         NodeName name = new NodeName("node" + node);
         machine.commit(new InternalCommand.CreateToken(
-                id, NodeRole.PEER, null, Duration.ofHours(1), 1, new TreeSet<>(), address, false, false, null, name));
+                id,
+                NodeRole.PEER,
+                null,
+                Duration.ofHours(1),
+                1,
+                new TreeSet<>(),
+                address,
+                false,
+                false,
+                null,
+                name,
+                null,
+                null,
+                null));
         return id;
     }
 
@@ -271,6 +285,9 @@ class AddressAllocationHandlerTest {
                 null,
                 true,
                 false,
+                null,
+                null,
+                null,
                 null,
                 null));
         machine.join(ephemeralToken, 1).orThrow();

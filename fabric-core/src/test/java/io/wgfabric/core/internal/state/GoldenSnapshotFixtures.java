@@ -45,9 +45,11 @@ import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.node.NodeState;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.Provenance;
 import io.wgfabric.core.internal.codec.GoldenFileFixtures;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.command.Event;
+import io.wgfabric.core.internal.state.model.AccessTable;
 import io.wgfabric.core.internal.state.model.AddressAllocator;
 import io.wgfabric.core.internal.state.model.AuditLogHashChain;
 import io.wgfabric.core.internal.state.model.FabricState;
@@ -55,6 +57,7 @@ import io.wgfabric.core.internal.state.model.IdempotencyTable;
 import io.wgfabric.core.internal.state.model.NodeTable;
 import io.wgfabric.core.internal.state.model.TombstoneTable;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -112,7 +115,15 @@ public final class GoldenSnapshotFixtures {
                 manager.name(),
                 manager.tags(),
                 new Node.Enrollment(
-                        manager.role(), manager.addresses(), manager.token(), TIME, true, Duration.ofMinutes(20), null),
+                        manager.role(),
+                        manager.addresses(),
+                        manager.token(),
+                        TIME,
+                        true,
+                        Duration.ofMinutes(20),
+                        null,
+                        null,
+                        null),
                 new Node.Status(NodeState.QUARANTINED, TIME, Message.text("lost"), LATER, operator),
                 new Node.KeyState(manager.keys(), null, null),
                 new Node.Connectivity(manager.endpoints(), manager.services(), NodeRoutingConfig.NONE, false),
@@ -123,7 +134,7 @@ public final class GoldenSnapshotFixtures {
                 NodeId.of(77),
                 new NodeName("gone"),
                 new TreeSet<>(),
-                new Node.Enrollment(NodeRole.PEER, List.of(), TOKEN, TIME, false, null, null),
+                new Node.Enrollment(NodeRole.PEER, List.of(), TOKEN, TIME, false, null, null, null, null),
                 new Node.Status(NodeState.PENDING, TIME, Message.text("waits for approval"), null, operator),
                 new Node.KeyState(new NodePublicKeys(key(6), key(7)), null, null),
                 new Node.Connectivity(NodeEndpoints.fixedAt(List.of(), 51820), null, NodeRoutingConfig.NONE, false),
@@ -222,7 +233,10 @@ public final class GoldenSnapshotFixtures {
                 new TreeSet<>(),
                 false,
                 null,
-                new NodeName("db-1"));
+                new NodeName("db-1"),
+                null,
+                Token.Origin.OPERATOR,
+                new Provenance("test", "test", null, Instant.EPOCH, null, null));
         return ClusterStateFixtures.modify(baseState(), draft -> {
             draft.tokens = draft.tokens.plus(named.id(), named);
             for (Node node : draft.nodes().values()) {
@@ -239,7 +253,8 @@ public final class GoldenSnapshotFixtures {
                 NodeId.of(9),
                 new NodeName("shop-7"),
                 new TreeSet<>(),
-                new Node.Enrollment(NodeRole.DEVICE, List.of(), null, TIME, false, null, Duration.ofDays(90)),
+                new Node.Enrollment(
+                        NodeRole.DEVICE, List.of(), null, TIME, false, null, Duration.ofDays(90), null, null),
                 new Node.Status(NodeState.ACTIVE, TIME, Message.text("joined"), null, Actor.system("test")),
                 new Node.KeyState(new NodePublicKeys(key(9), key(9)), null, null),
                 new Node.Connectivity(
@@ -261,7 +276,7 @@ public final class GoldenSnapshotFixtures {
                 NODE,
                 new NodeName("m1"),
                 new TreeSet<>(List.of("core")),
-                new Node.Enrollment(NodeRole.MGMT, managerAddresses, TOKEN, TIME, false, null, null),
+                new Node.Enrollment(NodeRole.MGMT, managerAddresses, TOKEN, TIME, false, null, null, null, null),
                 new Node.Status(NodeState.ACTIVE, LATER, Message.text("joined"), null, Actor.system("test")),
                 new Node.KeyState(KEYS, null, new KeyRotation(KeyRotation.Phase.REKEY_SPARE, TIME, new Revision(40))),
                 new Node.Connectivity(ENDPOINTS, SERVICES, NodeRoutingConfig.NONE, false),
@@ -270,7 +285,8 @@ public final class GoldenSnapshotFixtures {
                 NodeId.of(0x7fff_ffff_ffff_ffffL),
                 new NodeName("p1"),
                 new TreeSet<>(),
-                new Node.Enrollment(NodeRole.PEER, List.of(Address.parse("10.80.0.2")), null, TIME, true, null, null),
+                new Node.Enrollment(
+                        NodeRole.PEER, List.of(Address.parse("10.80.0.2")), null, TIME, true, null, null, null, null),
                 new Node.Status(NodeState.QUARANTINED, LATER, Message.text("lost"), null, Actor.system("test")),
                 new Node.KeyState(new NodePublicKeys(key(4), key(5)), null, null),
                 new Node.Connectivity(new NodeEndpoints(List.of(), 51820, 51821), null, NodeRoutingConfig.NONE, false),
@@ -304,7 +320,8 @@ public final class GoldenSnapshotFixtures {
                 addresses(leases, List.of(v4, v6)),
                 requests(),
                 audit(),
-                AuditLogHashChain.empty());
+                AuditLogHashChain.empty(),
+                AccessTable.EMPTY);
     }
 
     private static TreePMap<TokenId, Token> tokens() {
@@ -312,7 +329,24 @@ public final class GoldenSnapshotFixtures {
         Address address = Address.parse("10.80.0.1");
         TreeSet<NodeId> nodes = new TreeSet<>(List.of(NODE));
         Token used = new Token(
-                TOKEN, NodeRole.MGMT, TIME, TIME, LATER, 2, 1, tags, address, true, LATER, nodes, false, null, null);
+                TOKEN,
+                NodeRole.MGMT,
+                TIME,
+                TIME,
+                LATER,
+                2,
+                1,
+                tags,
+                address,
+                true,
+                LATER,
+                nodes,
+                false,
+                null,
+                null,
+                null,
+                Token.Origin.OPERATOR,
+                new Provenance("test", "test", null, Instant.EPOCH, null, null));
         Token unlimited = unlimitedToken(5, false, false, null);
         return TreePMap.singleton(used.id(), used).plus(unlimited.id(), unlimited);
     }
@@ -335,7 +369,10 @@ public final class GoldenSnapshotFixtures {
                 new TreeSet<>(),
                 approval,
                 grace,
-                null);
+                null,
+                null,
+                Token.Origin.OPERATOR,
+                new Provenance("test", "test", null, Instant.EPOCH, null, null));
     }
 
     private static AddressAllocator addresses(TreePMap<Address, NodeId> leases, List<Prefix> pools) {

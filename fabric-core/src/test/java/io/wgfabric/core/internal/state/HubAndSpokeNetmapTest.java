@@ -25,6 +25,7 @@ import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.core.internal.manager.NetmapPublisher;
 import io.wgfabric.core.internal.replica.ReplicatedStateView;
 import io.wgfabric.protocol.internal.access.FilterRule;

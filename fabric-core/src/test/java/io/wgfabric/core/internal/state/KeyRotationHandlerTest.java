@@ -16,6 +16,7 @@ import io.wgfabric.api.internal.state.KeyRotation.Phase;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.command.InternalCommand;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

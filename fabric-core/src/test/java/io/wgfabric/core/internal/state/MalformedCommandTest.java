@@ -29,6 +29,7 @@ import io.wgfabric.core.internal.codec.CodecException;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.core.internal.state.model.CommandEnvelope;
 import io.wgfabric.protocol.internal.codec.Json;
 import java.time.Duration;

@@ -24,6 +24,7 @@ import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.core.internal.command.AgentlessDeviceSpec;
 import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.core.internal.state.model.FabricState;
 import java.time.Duration;
 import java.util.List;
@@ -72,7 +73,20 @@ class NameGuardTest {
         TokenId id = TokenId.of(machine.state.tokens().size() + 1L);
         boolean ephemeral = role == NodeRole.PEER;
         return new InternalCommand.CreateToken(
-                id, role, null, Duration.ofHours(1), 0, new TreeSet<>(), null, ephemeral, approval, null, name);
+                id,
+                role,
+                null,
+                Duration.ofHours(1),
+                0,
+                new TreeSet<>(),
+                null,
+                ephemeral,
+                approval,
+                null,
+                name,
+                null,
+                null,
+                null);
     }
 
     private TokenId token(NodeRole role, @Nullable NodeName name, boolean approval) {

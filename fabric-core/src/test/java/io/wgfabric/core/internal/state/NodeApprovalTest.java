@@ -15,6 +15,7 @@ import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.core.internal.replica.ReplicatedStateView;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import java.time.Duration;
@@ -31,7 +32,20 @@ class NodeApprovalTest {
         return machine.apply(
                 SYSTEM,
                 new InternalCommand.CreateToken(
-                        token, role, null, Duration.ofHours(1), 0, new TreeSet<>(), null, false, true, null, null));
+                        token,
+                        role,
+                        null,
+                        Duration.ofHours(1),
+                        0,
+                        new TreeSet<>(),
+                        null,
+                        false,
+                        true,
+                        null,
+                        null,
+                        null,
+                        null,
+                        null));
     }
 
     private boolean isInNetmap(long node) {
@@ -108,7 +122,20 @@ class NodeApprovalTest {
     void falseApprovalFlagEqualsDefault() {
         InternalCommand.CreateToken plain = machine.createToken(1, NodeRole.PEER, 1);
         var explicit = new InternalCommand.CreateToken(
-                plain.token(), NodeRole.PEER, null, plain.ttl(), 1, plain.tags(), null, false, false, null, null);
+                plain.token(),
+                NodeRole.PEER,
+                null,
+                plain.ttl(),
+                1,
+                plain.tags(),
+                null,
+                false,
+                false,
+                null,
+                null,
+                null,
+                null,
+                null);
         assertEquals(plain, explicit);
     }
 }

@@ -16,6 +16,7 @@ import io.wgfabric.core.internal.command.Command.RenameNode;
 import io.wgfabric.core.internal.command.Command.RenewNode;
 import io.wgfabric.core.internal.command.Command.ReserveAddress;
 import io.wgfabric.core.internal.command.Command.TagNode;
+import io.wgfabric.core.internal.command.InternalCommand;
 import java.time.Duration;
 import java.util.List;
 import java.util.TreeSet;
@@ -80,6 +81,9 @@ class NodeCommandHandlerTest {
                 null,
                 true,
                 false,
+                null,
+                null,
+                null,
                 null,
                 null));
         machine.join(template.token(), 5).orThrow();

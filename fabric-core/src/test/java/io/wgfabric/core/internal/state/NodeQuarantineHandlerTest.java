@@ -17,6 +17,7 @@ import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.command.InternalCommand;
 import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;

@@ -10,6 +10,7 @@ import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.core.internal.state.model.AuditLogHashChain;
 import java.util.List;
 import org.junit.jupiter.api.Test;

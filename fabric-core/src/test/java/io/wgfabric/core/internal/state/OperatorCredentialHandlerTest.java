@@ -15,6 +15,7 @@ import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.codec.GoldenFileFixtures;
 import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.InternalCommand;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;

@@ -20,6 +20,7 @@ import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.AgentlessDeviceSpec;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.Event;
+import io.wgfabric.core.internal.command.InternalCommand;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

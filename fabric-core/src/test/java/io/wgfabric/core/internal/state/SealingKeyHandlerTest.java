@@ -17,6 +17,7 @@ import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.Event;
+import io.wgfabric.core.internal.command.InternalCommand;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;

@@ -16,7 +16,8 @@ import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.SigningKeyVersions;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.command.Command;
-import io.wgfabric.core.internal.state.InternalCommand.RotateSigningKey;
+import io.wgfabric.core.internal.command.InternalCommand;
+import io.wgfabric.core.internal.command.InternalCommand.RotateSigningKey;
 import org.junit.jupiter.api.Test;
 
 /**

@@ -21,6 +21,7 @@ import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.core.internal.state.model.AuditLogHashChain;
 import io.wgfabric.core.internal.state.model.CommandEnvelope;
 import io.wgfabric.core.internal.state.model.FabricState;
@@ -116,7 +117,20 @@ class StateMachineDeterminismTest {
     private static Command withApproval(InternalCommand.CreateToken base) {
         Duration grace = Duration.ofSeconds(90);
         return new InternalCommand.CreateToken(
-                base.token(), base.role(), null, base.ttl(), base.uses(), base.tags(), null, true, true, grace, null);
+                base.token(),
+                base.role(),
+                null,
+                base.ttl(),
+                base.uses(),
+                base.tags(),
+                null,
+                true,
+                true,
+                grace,
+                null,
+                null,
+                null,
+                null);
     }
 
     private static Command randomActivation(Random random, FabricState state, NodeId fallback) {

@@ -21,6 +21,7 @@ import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.command.AgentlessDeviceSpec;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.core.internal.state.model.FabricState;
 import java.util.List;
 import java.util.TreeSet;

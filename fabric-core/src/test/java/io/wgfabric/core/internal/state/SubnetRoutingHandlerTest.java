@@ -22,6 +22,7 @@ import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.core.internal.replica.ReplicatedStateView;
 import io.wgfabric.protocol.internal.FeatureLevels;
 import io.wgfabric.protocol.internal.netmap.Netmap;

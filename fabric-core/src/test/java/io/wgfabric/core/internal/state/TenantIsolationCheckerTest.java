@@ -14,6 +14,7 @@ import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.core.internal.state.model.FabricState;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -60,7 +61,10 @@ class TenantIsolationCheckerTest {
                 false,
                 false,
                 null,
-                name);
+                name,
+                null,
+                null,
+                null);
     }
 
     private Command addRule(String from, String to, boolean confirmed) {

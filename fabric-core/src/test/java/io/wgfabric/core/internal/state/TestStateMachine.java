@@ -27,6 +27,7 @@ import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.command.Fabric;
+import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.core.internal.state.model.CommandEnvelope;
 import io.wgfabric.core.internal.state.model.FabricState;
 import io.wgfabric.protocol.internal.FeatureLevels;
@@ -134,6 +135,9 @@ public final class TestStateMachine {
                 false,
                 false,
                 null,
+                null,
+                null,
+                null,
                 null);
     }
 
@@ -148,6 +152,9 @@ public final class TestStateMachine {
                 address,
                 false,
                 false,
+                null,
+                null,
+                null,
                 null,
                 null);
     }

@@ -18,6 +18,7 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.core.internal.state.model.FabricState;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
@@ -91,6 +92,9 @@ class TokenHandlerTest {
                 null,
                 false,
                 false,
+                null,
+                null,
+                null,
                 null,
                 null));
         assertEquals(Reason.TOKEN_NOT_YET_VALID, reasonOf(machine.join(template.token(), 1)));

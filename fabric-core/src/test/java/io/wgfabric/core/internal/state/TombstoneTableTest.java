@@ -11,6 +11,7 @@ import io.wgfabric.api.internal.state.RemovedNode;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.core.internal.replica.ReplicatedStateView;
 import java.util.List;
 import org.junit.jupiter.api.Test;

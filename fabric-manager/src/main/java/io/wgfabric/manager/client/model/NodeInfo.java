@@ -14,7 +14,9 @@ import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.node.NodeOwner;
 import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.api.node.TagGrant;
 import io.wgfabric.api.node.TrafficStats;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -77,6 +79,8 @@ public record NodeInfo(
         OFFLINE,
         /** The node is isolated from all other nodes. */
         QUARANTINED,
+        /** The node has no access until its owner signs in again, or the identity provider confirms the owner again. */
+        EXPIRED,
         /** The node is no longer a member of the cluster. */
         REMOVED
     }
@@ -123,6 +127,7 @@ public record NodeInfo(
      * @param peers the number of peers with a handshake in the last three minutes
      * @param remoteAddress the heartbeat's source address, as seen by a manager
      * @param traffic the totals over all tunnels; absent if the node has no tunnels
+     * @param os the operating system that the node reports
      */
     public record HeartbeatInfo(
             Revision applied,
@@ -135,7 +140,8 @@ public record NodeInfo(
             @Nullable String reconcileError,
             int peers,
             @Nullable String remoteAddress,
-            @Nullable TrafficStats traffic) {}
+            @Nullable TrafficStats traffic,
+            @Nullable String os) {}
 
     /**
      * How and when a node joined.
@@ -146,6 +152,8 @@ public record NodeInfo(
      * @param token the join token that was used; absent if none was needed
      * @param joined when the node joined the cluster
      * @param selfNamed true if no operator has assigned or approved the node's name; otherwise absent
+     * @param owner the user to whom the node belongs; absent if it has none
+     * @param tagGrants the tags that the node has only for a limited time; absent if there are none
      */
     public record JoinInfo(
             SortedSet<String> tags,
@@ -153,7 +161,9 @@ public record NodeInfo(
             @Nullable Long graceSeconds,
             @Nullable TokenId token,
             Instant joined,
-            @Nullable Boolean selfNamed) {}
+            @Nullable Boolean selfNamed,
+            @Nullable NodeOwner owner,
+            @Nullable List<TagGrant> tagGrants) {}
 
     /**
      * Describes which traffic a node forwards for other nodes.

@@ -425,8 +425,8 @@ public final class RestFabricClient implements FabricClient {
      */
     public ManagerResponse<CreatedOperatorCredential> createOperator(String name, OperatorRole role) {
         OperatorCredential credential = OperatorCredential.generate();
-        CreateOperatorRequest request =
-                new CreateOperatorRequest(credential.id(), name, role.text(), credential.hash());
+        CreateOperatorRequest request = new CreateOperatorRequest(
+                credential.id(), name, role.text(), credential.hash(), null, null, null, null);
         return request("POST", "/v1/operators", request, JsonNode.class)
                 .select(
                         body -> body,

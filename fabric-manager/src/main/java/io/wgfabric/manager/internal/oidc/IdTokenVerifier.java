@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Verifies ID tokens and UserInfo responses against a fixed set of a provider's signing keys. Never blocks. Thread-safe. */
 public final class IdTokenVerifier {
-    private static final Set<JWSAlgorithm> ALGORITHMS = Stream.concat(
+    static final Set<JWSAlgorithm> ALGORITHMS = Stream.concat(
                     JWSAlgorithm.Family.RSA.stream(), JWSAlgorithm.Family.EC.stream())
             .collect(Collectors.toUnmodifiableSet());
 

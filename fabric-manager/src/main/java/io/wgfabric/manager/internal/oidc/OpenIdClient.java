@@ -128,7 +128,7 @@ public final class OpenIdClient {
     public static OpenIdClient discover(IdentityProvider provider, Supplier<Optional<String>> clientSecret)
             throws IOException {
         try {
-            ProviderTransport transport = new ProviderTransport(provider);
+            ProviderTransport transport = new ProviderTransport(provider.issuer(), provider.ca());
             return new OpenIdClient(provider, clientSecret, transport, fetchMetadata(provider.issuer(), transport));
         } catch (IllegalArgumentException | ControlPlaneException e) {
             throw new IOException("cannot use identity provider " + provider.issuer() + ": " + e.getMessage(), e);
@@ -282,6 +282,10 @@ public final class OpenIdClient {
         List<String> warnings = new ArrayList<>();
         if (metadata.getDeviceAuthorizationEndpointURI() == null) {
             warnings.add("the CLI cannot sign in; enable the device authorization flow at the provider");
+        }
+        if (provider.nodes() != null && !provider.scopes().contains("offline_access")) {
+            warnings.add(
+                    "users' nodes may lose access when their browser session at the provider ends; add offline_access to signIn.scopes");
         }
         Scope supported = metadata.getScopes();
         provider.scopes().stream()

@@ -66,10 +66,12 @@ public final class ProviderClaims {
     /** Returns the groups in a claim, which must be a string or a list of strings. */
     public List<String> groups(String claim) throws SignInRejectedException {
         if (!has(claim)) {
-            throw new SignInRejectedException(explainMissing(claim));
+            throw new SignInRejectedException(explainMissing(claim), SignInRejectedException.NO_GROUPS);
         }
         if (claim.equals("email") && !claims.path("email_verified").asBoolean(false)) {
-            throw new SignInRejectedException("the 'email' claim grants no role unless 'email_verified' is true");
+            throw new SignInRejectedException(
+                    "the 'email' claim grants no role unless 'email_verified' is true",
+                    SignInRejectedException.NO_GROUPS);
         }
         JsonNode value = find(claim);
         List<JsonNode> groups = value.isArray() ? value.valueStream().toList() : List.of(value);

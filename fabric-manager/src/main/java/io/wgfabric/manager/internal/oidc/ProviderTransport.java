@@ -1,7 +1,6 @@
 package io.wgfabric.manager.internal.oidc;
 
 import com.nimbusds.oauth2.sdk.http.HTTPRequest;
-import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.protocol.internal.client.ProxySettings;
 import io.wgfabric.protocol.internal.codec.Json;
 import java.io.ByteArrayOutputStream;
@@ -14,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLSocketFactory;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.MissingNode;
@@ -45,9 +45,9 @@ final class ProviderTransport {
     private final SSLSocketFactory tls;
     private final ProxySettings proxies = ProxySettings.fromEnvironment();
 
-    ProviderTransport(IdentityProvider provider) {
-        issuer = provider.issuer();
-        tls = ProviderTrustManager.context(provider.ca()).getSocketFactory();
+    ProviderTransport(String issuer, @Nullable String ca) {
+        this.issuer = issuer;
+        tls = ProviderTrustManager.context(ca).getSocketFactory();
     }
 
     /** Fetches a public JSON object. */

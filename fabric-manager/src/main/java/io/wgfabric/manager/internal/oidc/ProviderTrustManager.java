@@ -79,7 +79,8 @@ public final class ProviderTrustManager implements X509TrustManager {
                 return describe(certificate) + " is valid only from " + from + " to " + until;
             }
         }
-        return describe(chain[0]) + " is not trusted; set signIn.caFile to its CA certificate";
+        return describe(chain[0])
+                + " is not trusted; set signIn.caFile, or the caFile of the join rule, to its CA certificate";
     }
 
     private static String describe(X509Certificate certificate) {

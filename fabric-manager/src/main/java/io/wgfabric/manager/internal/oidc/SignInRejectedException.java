@@ -6,6 +6,9 @@ import java.io.IOException;
 public final class SignInRejectedException extends IOException {
     private static final long serialVersionUID = 1L;
 
+    /** The {@link #code} if a verified response names no groups, as some providers do for a user without any. */
+    public static final String NO_GROUPS = "no_groups";
+
     private final String code;
 
     /** Creates an exception. The message must contain no tokens, and is reduced to one short line. */

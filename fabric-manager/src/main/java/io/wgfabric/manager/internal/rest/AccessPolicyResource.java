@@ -2,6 +2,7 @@ package io.wgfabric.manager.internal.rest;
 
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.invalid;
 
+import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
@@ -17,6 +18,7 @@ import io.wgfabric.manager.client.model.PolicyImpact;
 import io.wgfabric.manager.client.model.PolicyResponse;
 import io.wgfabric.manager.client.model.PolicyVersionInfo;
 import io.wgfabric.manager.client.model.UnfilteredNode;
+import io.wgfabric.manager.internal.rest.messages.ApiResponses;
 import io.wgfabric.manager.internal.rest.messages.ApiResponses.PolicyVersionsResponse;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
@@ -28,6 +30,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +40,8 @@ final class AccessPolicyResource {
     /** An access policy that allows all traffic, which is equivalent to having no policy. */
     private static final AccessPolicy ALLOW_ALL = new AccessPolicy(
             null, List.of(new AccessRule(List.of(PolicySelector.ANY), List.of(PolicySelector.ANY), null)), null);
+
+    private static final int MAX_LISTED_NODES = 20;
 
     private final RestApiDependencies context;
     private final AsyncRestResponder support;
@@ -107,7 +113,7 @@ final class AccessPolicyResource {
                     .map(node -> new CallerResponse(
                             view.revision(),
                             new CallerResponse.CallingNode(
-                                    node.id(), node.name(), !node.isSelfNamed(), List.copyOf(node.tags())),
+                                    node.id(), node.name(), !node.isSelfNamed(), List.copyOf(node.labels())),
                             Duration.between(node.joined(), context.fabric().time())
                                     .toMillis()))
                     .orElseGet(() -> new CallerResponse(view.revision(), null, 0));
@@ -120,6 +126,45 @@ final class AccessPolicyResource {
         return from.id().equals(to.id())
                 || activePolicy(view).orElse(ALLOW_ALL).expandedRules().stream()
                         .anyMatch(rule -> source.matches(rule.from()) && destination.matches(rule.to()));
+    }
+
+    void showNodeAccess(RestExchange exchange) {
+        String idOrName = exchange.pathParam("id");
+        support.respondToRead(exchange, read -> {
+            FabricStateView view = read.view();
+            Node node = NodeResource.find(view, idOrName);
+            return new ApiResponses.NodeAccessResponse(
+                    activePolicy(view).isPresent(),
+                    ruleAccess(view, node, AccessRule::to, AccessRule::from),
+                    ruleAccess(view, node, AccessRule::from, AccessRule::to));
+        });
+    }
+
+    private static List<ApiResponses.RuleAccess> ruleAccess(
+            FabricStateView view,
+            Node node,
+            Function<AccessRule, List<PolicySelector>> ownSide,
+            Function<AccessRule, List<PolicySelector>> otherSide) {
+        List<AccessRule> rules = activePolicy(view).orElse(ALLOW_ALL).expandedRules();
+        List<TrafficSourceOrDestination> all = PolicyEvaluator.activeNodes(view);
+        var self = TrafficSourceOrDestination.of(node);
+        return IntStream.range(0, rules.size())
+                .filter(i -> node.isActive() && self.matches(ownSide.apply(rules.get(i))))
+                .mapToObj(i -> {
+                    List<PolicySelector> selectors = otherSide.apply(rules.get(i));
+                    List<NodeName> names = all.stream()
+                            .filter(other -> !other.equals(self) && other.matches(selectors))
+                            .map(other -> Objects.requireNonNull(other.name()))
+                            .sorted()
+                            .toList();
+                    return new ApiResponses.RuleAccess(
+                            i + 1,
+                            selectors,
+                            rules.get(i).ports(),
+                            names.size(),
+                            names.stream().limit(MAX_LISTED_NODES).toList());
+                })
+                .toList();
     }
 
     void listVersions(RestExchange exchange) {

@@ -68,7 +68,7 @@ final class JoinTokenResource {
 
     void list(RestExchange exchange) {
         support.respondToRead(exchange, read -> {
-            Stream<Token> tokens = read.view().tokens().stream();
+            Stream<Token> tokens = read.view().tokens().stream().filter(token -> !token.isExchanged());
             return exchange.page(read, tokens, token -> token.id().text(), this::row);
         });
     }

@@ -399,7 +399,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
         }
         pendingStreams.remove(stream);
         if (node.filter(Node::isActive).isEmpty()) {
-            String reason = node.map(n -> "quarantined: " + n.status().cause())
+            String reason = node.map(n -> n.state().text() + ": " + n.status().cause())
                     .orElseGet(() -> "removed: "
                             + view.removedNode(stream.node())
                                     .map(RemovedNode::cause)

@@ -5,6 +5,7 @@ import io.wgfabric.api.internal.state.KeyRotation;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.RemovedNode;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.TagGrant;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.presence.NodePresenceTracker.LastHeartbeat;
@@ -36,6 +37,7 @@ final class NodeInfoMapper {
         String drift = context.drift().describe(node.id());
         return of(
                 node,
+                grantsOf(node, context),
                 describeStatus(node, context, last),
                 last.map(beat -> beat.at().truncatedTo(ChronoUnit.MILLIS)).orElse(null),
                 last.map(beat -> heartbeatInfo(
@@ -48,7 +50,7 @@ final class NodeInfoMapper {
     static NodeInfo of(RemovedNode removed) {
         NodeStatus status =
                 new NodeStatus(Status.REMOVED.text(), removed.removed(), removed.cause(), describeActor(removed.by()));
-        return of(removed.node(), status, null, null, null, null);
+        return of(removed.node(), List.of(), status, null, null, null, null);
     }
 
     private static NodeInfo ofDevice(Node node, RestApiDependencies context, @Nullable Boolean stale) {
@@ -74,7 +76,7 @@ final class NodeInfoMapper {
                         /* sentBytes= */ report.receivedBytes()))
                 .orElse(new DeviceState(gateway, node.expires(), null, 0, 0));
         NodeStatus effective = node.isActive() ? status : describeStatus(node, context, Optional.empty());
-        return of(node, effective, handshake, null, state, stale);
+        return of(node, grantsOf(node, context), effective, handshake, null, state, stale);
     }
 
     private static NodeStatus describeStatus(
@@ -121,6 +123,12 @@ final class NodeInfoMapper {
         };
     }
 
+    private static List<TagGrant> grantsOf(Node node, RestApiDependencies context) {
+        return context.fabric().view().tagGrants().stream()
+                .filter(grant -> grant.node().equals(node.id()))
+                .toList();
+    }
+
     private static String silenceMessage(NodePresenceTracker presence, Node node) {
         return "no heartbeat for " + presence.silence(node.id()).toSeconds() + " s";
     }
@@ -133,12 +141,14 @@ final class NodeInfoMapper {
         return switch (node.state()) {
             case ACTIVE -> presence.status(node).name().toLowerCase(Locale.ROOT);
             case PENDING -> Status.PENDING.text();
+            case EXPIRED -> Status.EXPIRED.text();
             case QUARANTINED -> Status.QUARANTINED.text();
         };
     }
 
     private static NodeInfo of(
             Node node,
+            List<TagGrant> grants,
             NodeStatus status,
             @Nullable Instant lastSeen,
             @Nullable HeartbeatInfo heartbeat,
@@ -167,7 +177,9 @@ final class NodeInfoMapper {
                         grace,
                         node.token(),
                         node.joined(),
-                        node.isSelfNamed() ? true : null),
+                        node.isSelfNamed() ? true : null,
+                        node.owner(),
+                        grants.isEmpty() ? null : grants),
                 new RoutingInfo(
                         node.isHub(),
                         advertised.isEmpty() ? null : advertised,
@@ -191,6 +203,7 @@ final class NodeInfoMapper {
                 heartbeat.reconcileError(),
                 heartbeat.peers(),
                 from,
-                heartbeat.traffic());
+                heartbeat.traffic(),
+                heartbeat.os());
     }
 }

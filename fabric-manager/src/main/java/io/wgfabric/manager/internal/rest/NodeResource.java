@@ -11,16 +11,19 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.RemovedNode;
+import io.wgfabric.api.node.NodeOwner;
 import io.wgfabric.api.node.NodeSummary;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.Membership;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.core.internal.manager.RouteFailoverPlanner;
-import io.wgfabric.core.internal.state.InternalCommand;
 import io.wgfabric.manager.client.model.NodeInfo;
 import io.wgfabric.manager.internal.rest.messages.ApiRequests;
 import io.wgfabric.manager.internal.rest.messages.ApiRequests.QuarantineRequest;
@@ -61,6 +64,9 @@ final class NodeResource {
 
     /** The maximum burst of updates that a node may make to its own record. */
     static final int UPDATE_BURST = 20;
+
+    /** How long before a sign-in expires its node warns, unless that is more than a quarter of its lifetime. */
+    private static final Duration EXPIRY_WARNING = Duration.ofDays(7);
 
     private static final double UPDATES_PER_SECOND = 1 / 30.0;
 
@@ -175,7 +181,32 @@ final class NodeResource {
         exchange.sendJson(
                 200,
                 new HeartbeatResponse(
-                        monitoring, probed, context.fabric().view().nodes().size(), isSparse ? true : null));
+                        monitoring,
+                        probed,
+                        context.fabric().view().nodes().size(),
+                        isSparse ? true : null,
+                        signInStatus(exchange.caller())));
+    }
+
+    private HeartbeatResponse.@Nullable SignInStatus signInStatus(ApiCallerIdentity caller) {
+        NodeOwner owner = caller instanceof ApiCallerIdentity.Member member
+                ? member.node().owner()
+                : null;
+        if (owner == null || owner.expires() == null) {
+            return null;
+        }
+        Duration warning = context.fabric()
+                .view()
+                .cluster()
+                .map(Cluster::provider)
+                .map(IdentityProvider::nodes)
+                .map(settings -> settings.expiry().dividedBy(4))
+                .filter(quarter -> quarter.compareTo(EXPIRY_WARNING) < 0)
+                .orElse(EXPIRY_WARNING);
+        return new HeartbeatResponse.SignInStatus(
+                owner.name(),
+                owner.expires(),
+                context.fabric().time().plus(warning).isAfter(owner.expires()));
     }
 
     /**
@@ -271,6 +302,14 @@ final class NodeResource {
         SetTagsRequest body = exchange.parseBody(SetTagsRequest.class);
         String ifMatch = exchange.ifMatch();
         change(exchange, (actor, request, node) -> nodes.setTags(actor, request, node, body.tags(), ifMatch));
+    }
+
+    void grantTag(RestExchange exchange) {
+        var body = exchange.parseBody(ApiRequests.GrantTagRequest.class);
+        change(
+                exchange,
+                (actor, request, node) -> nodes.grantTag(
+                        actor, request, node, body.tag(), Duration.ofSeconds(body.seconds()), body.reason()));
     }
 
     void setHub(RestExchange exchange) {

@@ -10,18 +10,23 @@ import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.internal.state.OperatorId;
+import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.core.internal.command.Command.CreateOperator;
 import io.wgfabric.core.internal.command.Command.RevokeOperator;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.manager.ClusterKeyring;
+import io.wgfabric.core.internal.service.DefaultUserDirectory;
 import io.wgfabric.manager.internal.rest.messages.ApiRequests.CreateOperatorRequest;
 import io.wgfabric.manager.internal.rest.messages.CreateOperatorResponse;
 import io.wgfabric.manager.internal.rest.messages.OperatorInfo;
+import io.wgfabric.manager.internal.rest.messages.UserMessages;
 import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import io.wgfabric.protocol.internal.crypto.Certificates;
+import java.time.Duration;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
@@ -38,14 +43,47 @@ final class OperatorCredentialResource {
     }
 
     void create(RestExchange exchange) {
-        Operator operator = validated(exchange.parseBody(CreateOperatorRequest.class)::operator);
-        support.respondToCommand(exchange, new CreateOperator(operator), 201, view -> createdResponse(operator, view));
+        CreateOperatorRequest body = exchange.parseBody(CreateOperatorRequest.class);
+        Operator operator = validated(body::operator);
+        Duration ttl = body.ttlSeconds() == null ? null : Duration.ofSeconds(body.ttlSeconds());
+        support.respondToCommand(
+                exchange,
+                new CreateOperator(operator, body.owner(), ttl, body.description()),
+                201,
+                view -> createdResponse(operator, view));
     }
 
     void list(RestExchange exchange) {
         support.respondToRead(exchange, read -> {
             Stream<Operator> operators = read.view().operators().stream();
-            return exchange.page(read, operators, operator -> operator.id().text(), OperatorInfo::of);
+            return exchange.page(
+                    read, operators, operator -> operator.id().text(), operator -> row(operator, read.view()));
+        });
+    }
+
+    private OperatorInfo row(Operator operator, FabricStateView view) {
+        String owner = Optional.ofNullable(operator.owner())
+                .flatMap(view::user)
+                .map(User::name)
+                .orElse(null);
+        return new OperatorInfo(
+                operator.id(),
+                operator.name(),
+                operator.role().text(),
+                operator.tags(),
+                owner,
+                operator.expires(),
+                context.credentialUses().provenanceOf(operator));
+    }
+
+    void listCreated(RestExchange exchange) {
+        String idOrName = exchange.pathParam("operator");
+        support.respondToRead(exchange, read -> {
+            String id = OperatorId.isValid(idOrName)
+                    ? idOrName
+                    : findByName(read.view(), idOrName).text();
+            return new UserMessages.AccessItemList(DefaultUserDirectory.inventoryOf(
+                    read.view(), id, false, context.fabric().time()));
         });
     }
 

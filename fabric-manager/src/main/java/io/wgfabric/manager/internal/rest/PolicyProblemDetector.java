@@ -53,7 +53,7 @@ final class PolicyProblemDetector {
     private static boolean isUnmatched(PolicySelector selector, Input input) {
         boolean expectsNode = switch (selector.kind()) {
             case ANY, INTERNET -> false;
-            case NODE, ROLE -> true;
+            case NODE, ROLE, USER, USER_GROUP -> true;
             // A tenant's rule is created before its first node joins.
             case TAG -> !TenantIsolationHandler.isTenant(selector);
             // The members of a group are reported individually.

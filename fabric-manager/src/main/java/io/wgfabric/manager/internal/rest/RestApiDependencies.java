@@ -17,6 +17,7 @@ import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.service.AgentlessDeviceService;
 import io.wgfabric.core.internal.service.NodeJoinService;
 import io.wgfabric.manager.internal.relay.RelayKeyIssuer;
+import io.wgfabric.manager.internal.rest.auth.CredentialUseTracker;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.time.InstantSource;
 
@@ -42,7 +43,8 @@ public record RestApiDependencies(
         ClonedNodeDetector cloneDetector,
         OutdatedNetmapDetector drift,
         NodeId self,
-        InstantSource clock) {
+        InstantSource clock,
+        CredentialUseTracker credentialUses) {
 
     /** Returns the advertised {@code HOST:PORT} of this manager's REST API. */
     String apiAddress() {

@@ -2,6 +2,7 @@ package io.wgfabric.manager.internal.rest;
 
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.ADMIN;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.ANYONE;
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.BACKUP;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.ITSELF;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.LEAVING;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.MANAGER;
@@ -15,6 +16,7 @@ import static io.wgfabric.manager.internal.rest.routing.ApiRoute.DELETE;
 import static io.wgfabric.manager.internal.rest.routing.ApiRoute.GET;
 import static io.wgfabric.manager.internal.rest.routing.ApiRoute.POST;
 import static io.wgfabric.manager.internal.rest.routing.ApiRoute.PUT;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
 
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.TokenInfo;
@@ -47,6 +49,8 @@ import io.wgfabric.manager.internal.rest.auth.AuthFilter;
 import io.wgfabric.manager.internal.rest.auth.IdentityProviderResource;
 import io.wgfabric.manager.internal.rest.auth.OidcAuthenticator;
 import io.wgfabric.manager.internal.rest.auth.WebUiSessionStore;
+import io.wgfabric.manager.internal.rest.identity.JoinRuleResource;
+import io.wgfabric.manager.internal.rest.identity.UserResource;
 import io.wgfabric.manager.internal.rest.messages.ApiRequests;
 import io.wgfabric.manager.internal.rest.messages.ApiResponses;
 import io.wgfabric.manager.internal.rest.messages.CaBundle;
@@ -54,7 +58,7 @@ import io.wgfabric.manager.internal.rest.messages.CreateOperatorResponse;
 import io.wgfabric.manager.internal.rest.messages.OperatorInfo;
 import io.wgfabric.manager.internal.rest.messages.SignInMessages;
 import io.wgfabric.manager.internal.rest.messages.SigningKeyInfo;
-import io.wgfabric.manager.internal.rest.routing.AccessRequirement;
+import io.wgfabric.manager.internal.rest.messages.UserMessages;
 import io.wgfabric.manager.internal.rest.routing.ApiParameter;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
@@ -81,9 +85,7 @@ import io.wgfabric.protocol.internal.wire.UpdateEndpointsRequest;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
-import java.util.EnumSet;
 import java.util.List;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 
@@ -118,6 +120,7 @@ final class RestRouteTable {
     private final IdentityProviderResource provider;
     private final WebUiSessionResource sessions;
     private final ManagerMetrics metrics;
+    private final List<ApiRoute> identityRoutes;
 
     RestRouteTable(
             RestApiDependencies context,
@@ -149,9 +152,19 @@ final class RestRouteTable {
         provider = new IdentityProviderResource(
                 support, auth, oidc, () -> URI.create("https://" + context.apiAddress() + WebUiAssets.PATH));
         sessions = new WebUiSessionResource(context, support, auth, sessionStore, oidc);
+        identityRoutes = Stream.of(
+                        new UserResource(context.api().users(), support, context.fabric()::time).routes(),
+                        new JoinRuleResource(context.fabric(), context.keyring(), context.rejections()).routes(),
+                        new AccountResource(context, support, auth, oidc).routes())
+                .flatMap(List::stream)
+                .toList();
     }
 
     List<ApiRoute> apiRoutes() {
+        return Stream.concat(clusterRoutes().stream(), identityRoutes.stream()).toList();
+    }
+
+    private List<ApiRoute> clusterRoutes() {
         return List.of(
                 route(POST, "/v1/join", joins::join, ANYONE)
                         .named(ApiTag.AGENT, "joinCluster")
@@ -319,6 +332,17 @@ final class RestRouteTable {
                         .accepts(ApiRequests.SetTagsRequest.class)
                         .conditional()
                         .returns(NodeInfo.class),
+                route(POST, "/v1/nodes/{id}/tag-grants", nodes::grantTag, OPERATOR, MANAGER)
+                        .named(ApiTag.NODES, "grantNodeTag")
+                        .describedAs("Gives a node a tag for a limited time, or replaces the expiry of such a tag.")
+                        .parameter(NODE_ID)
+                        .accepts(ApiRequests.GrantTagRequest.class)
+                        .returns(NodeInfo.class),
+                route(GET, "/v1/nodes/{id}/access", policies::showNodeAccess, VIEWER, MANAGER)
+                        .named(ApiTag.POLICY, "getNodeAccess")
+                        .describedAs("Lists who can reach a node, and what it can reach.")
+                        .parameter(NODE_ID)
+                        .returns(ApiResponses.NodeAccessResponse.class),
                 route(PUT, "/v1/nodes/{id}/hub", nodes::setHub, OPERATOR, MANAGER)
                         .named(ApiTag.NODES, "setNodeHub")
                         .describedAs("Sets whether a node is a hub, which forwards traffic"
@@ -523,6 +547,12 @@ final class RestRouteTable {
                         .named(ApiTag.OPERATORS, "listOperators")
                         .describedAs("Lists operator credentials, ordered by ID.")
                         .returnsPage(OperatorInfo.class),
+                route(GET, "/v1/operators/{operator}/created", operators::listCreated, VIEWER, MANAGER)
+                        .named(ApiTag.OPERATORS, "listCreatedByOperator")
+                        .describedAs("Lists what a credential has created that still grants access.")
+                        .parameter(path(
+                                "operator", String.class, "Name of the operator, or its ID, even after a revocation."))
+                        .returns(UserMessages.AccessItemList.class),
                 route(DELETE, "/v1/operators/{operator}", operators::revoke, ADMIN)
                         .named(ApiTag.OPERATORS, "revokeOperator")
                         .describedAs("Revokes an operator credential by ID or name.")
@@ -655,7 +685,7 @@ final class RestRouteTable {
                         .query("revision", long.class, "State revision of the change. Default: the latest.")
                         .returns(ApiResponses.RolloutResponse.class),
                 // Managers already hold the full state and the sealing key.
-                route(GET, "/v1/backup", backups::backup, ADMIN, MANAGER)
+                route(GET, "/v1/backup", backups::backup, BACKUP, ADMIN, MANAGER)
                         .named(ApiTag.CLUSTER, "downloadBackup")
                         .describedAs("Returns an encrypted backup of the latest cluster state.")
                         .produces("application/octet-stream"),
@@ -707,15 +737,6 @@ final class RestRouteTable {
                         .named(ApiTag.MONITORING, "getMetrics")
                         .describedAs("Returns this manager's Prometheus metrics.")
                         .produces("text/plain"));
-    }
-
-    private static ApiRoute route(
-            String method,
-            String path,
-            Consumer<RestExchange> handler,
-            AccessRequirement first,
-            AccessRequirement... more) {
-        return ApiRoute.of(method, path, EnumSet.of(first, more), handler);
     }
 
     List<ApiRoute> all() {

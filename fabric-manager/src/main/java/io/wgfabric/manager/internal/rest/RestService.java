@@ -8,6 +8,7 @@ import io.wgfabric.manager.http.RestResponse;
 import io.wgfabric.manager.internal.relay.Relay;
 import io.wgfabric.manager.internal.rest.auth.AuthFilter;
 import io.wgfabric.manager.internal.rest.auth.OidcAuthenticator;
+import io.wgfabric.manager.internal.rest.auth.UserRecheckController;
 import io.wgfabric.manager.internal.rest.auth.WebUiSessionStore;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
@@ -72,6 +73,7 @@ public final class RestService implements RequestHandler, AutoCloseable {
     private final RestApiDependencies context;
     private final AuthFilter auth;
     private final OidcAuthenticator oidc;
+    private final UserRecheckController userRechecks;
     private final NetmapUpdateSender broadcaster;
     private final Relay relay;
     private final ManagerMetrics metrics;
@@ -105,6 +107,8 @@ public final class RestService implements RequestHandler, AutoCloseable {
         routes = new RestRouteTable(
                 context, auth, sessions, oidc, metrics, broadcaster, new RelayResource(relay, context.relayKeys()));
         router = new RequestRouter(routes.all());
+        userRechecks = new UserRecheckController(context.fabric(), oidc);
+        userRechecks.start();
     }
 
     /** Returns the relay, which this service closes. It accepts only HTTP until it is made to listen on UDP. */
@@ -199,6 +203,10 @@ public final class RestService implements RequestHandler, AutoCloseable {
         if (caller instanceof ApiCallerIdentity.ApiUser) {
             exchange.header(ControlPlaneClient.MANAGERS_HEADER, routes.managerApis());
         }
+        if (caller instanceof ApiCallerIdentity.OperatorUser user) {
+            context.credentialUses()
+                    .record(user.operator().id(), context.fabric().time());
+        }
         String callerId = caller.id();
         if (callerId != null) {
             request.connection().markAuthenticated(callerId);
@@ -256,6 +264,7 @@ public final class RestService implements RequestHandler, AutoCloseable {
     public void close() {
         broadcaster.close();
         relay.close();
+        userRechecks.close();
         oidc.close();
         metrics.close();
     }

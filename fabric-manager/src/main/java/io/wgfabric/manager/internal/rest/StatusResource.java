@@ -108,7 +108,9 @@ final class StatusResource {
                 log.voters().stream().map(id -> nodeId(id, log)).toList(),
                 countByStatus(context, view),
                 countDegraded(view),
-                view.tokens().size(),
+                (int) view.tokens().stream()
+                        .filter(token -> !token.isExchanged())
+                        .count(),
                 cluster.pools(),
                 context.fabric().log().engine(),
                 new RaftInfo(log.role().text(), log.generation(), log.term(), log.commitIndex(), log.appliedIndex()),

@@ -6,7 +6,7 @@ import io.wgfabric.api.ApiProblemType;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.api.internal.state.OperatorId;
-import io.wgfabric.core.internal.command.Fabric;
+import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.manager.internal.oidc.OpenIdClient.SignInAttempt;
 import io.wgfabric.manager.internal.rest.auth.AuthFilter;
 import io.wgfabric.manager.internal.rest.auth.CsrfGuard;
@@ -58,7 +58,8 @@ final class WebUiSessionResource {
 
     private static final long ATTEMPT_SECONDS = 900;
 
-    private record OperatorSessionOwner(Fabric fabric, OperatorId operator) implements WebUiSessionStore.SessionOwner {
+    private record OperatorSessionOwner(FabricStateReplica fabric, OperatorId operator)
+            implements WebUiSessionStore.SessionOwner {
         @Override
         public String id() {
             return operator.text();
@@ -68,7 +69,7 @@ final class WebUiSessionResource {
         public CompletableFuture<ApiCallerIdentity> toCaller(String remoteAddress) {
             return CompletableFuture.completedFuture(fabric.view()
                     .operator(operator)
-                    .<ApiCallerIdentity>map(current -> new ApiCallerIdentity.OperatorUser(current, remoteAddress))
+                    .map(current -> ApiCallerIdentity.of(current, remoteAddress, fabric.time()))
                     .orElse(new ApiCallerIdentity.Anonymous(remoteAddress, "this operator was revoked")));
         }
     }
@@ -151,14 +152,15 @@ final class WebUiSessionResource {
     }
 
     private IdentityProviderInfo signInOptions(IdentityProvider provider) {
+        String target = " --manager " + context.apiAddress() + " --pin "
+                + context.keyring().clusterPin();
         return new IdentityProviderInfo(
                 provider.issuer(),
                 provider.client(),
                 provider.scopes(),
                 provider.recheck().toSeconds(),
-                "fabric operator login --manager " + context.apiAddress() + " --pin "
-                        + context.keyring().cluster() + "."
-                        + context.keyring().pin().hex());
+                "fabric operator login" + target,
+                provider.nodes() == null ? null : "fabric peer join" + target + " --login");
     }
 
     private static SignInAttempt attempt(RestExchange exchange, String secret) {
@@ -200,12 +202,18 @@ final class WebUiSessionResource {
 
     private CompletableFuture<WebUiSessionStore.SessionOwner> redeemAuthorizationCode(
             RestExchange exchange, SignInRequest body) {
+        return oidc.redeem(
+                requireAttempt(exchange, body), body, exchange.caller().remoteAddress());
+    }
+
+    /** Returns the sign-in that this browser has started, if the provider's response belongs to it. */
+    static SignInAttempt requireAttempt(RestExchange exchange, SignInRequest body) {
         String secret = exchange.cookie(ATTEMPT_COOKIE);
         SignInAttempt attempt = secret == null ? null : attempt(exchange, secret);
         if (attempt == null || !attempt.state().equals(body.state())) {
             throw unauthenticated("sign-in has expired or was not started in this browser; sign in again");
         }
-        return oidc.redeem(attempt, body, exchange.caller().remoteAddress());
+        return attempt;
     }
 
     private static ProblemDetailsException unauthenticated(String detail) {

@@ -8,12 +8,12 @@ import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.command.Fabric;
+import io.wgfabric.core.internal.command.InternalCommand.UpdateNode;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.core.internal.manager.LeaderControlLoop;
 import io.wgfabric.core.internal.manager.RejectedRequestAuditor;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
-import io.wgfabric.core.internal.state.InternalCommand.UpdateNode;
 import io.wgfabric.manager.internal.rest.RestApiDependencies;
 import io.wgfabric.manager.internal.storage.DataDirectory;
 import io.wgfabric.manager.internal.storage.ServerSettings;
@@ -137,6 +137,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
                 () -> presence.retain(id -> fabric.view().node(id).isPresent()),
                 () -> context.drift().retain(id -> fabric.view().node(id).isPresent()),
                 () -> context.netmaps().refresh(fabric.view()),
+                () -> context.credentialUses().flush(fabric),
                 () -> rejections.flush(fabric, context.self().text()));
         schedule(CHECK_INTERVAL, this::checkMembership);
         schedule(

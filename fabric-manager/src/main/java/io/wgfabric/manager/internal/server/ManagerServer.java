@@ -23,6 +23,7 @@ import io.wgfabric.manager.internal.relay.RelayKeyIssuer;
 import io.wgfabric.manager.internal.rest.ClonedNodeDetector;
 import io.wgfabric.manager.internal.rest.RestApiDependencies;
 import io.wgfabric.manager.internal.rest.RestService;
+import io.wgfabric.manager.internal.rest.auth.CredentialUseTracker;
 import io.wgfabric.manager.internal.rest.auth.PermissiveClientTrustManager;
 import io.wgfabric.manager.internal.storage.DataDirectory;
 import io.wgfabric.manager.internal.storage.HostPort;
@@ -214,7 +215,8 @@ public final class ManagerServer implements AutoCloseable {
                 new ClonedNodeDetector(environment.timing()),
                 new OutdatedNetmapDetector(environment.timing()),
                 node.identity().node(),
-                fabric.clock());
+                fabric.clock(),
+                new CredentialUseTracker());
         ManagerServer server = new ManagerServer(context, settings, node, environment.agentLauncher());
         try {
             // Not earlier: a key file that does not belong to the cluster must not encrypt anything.

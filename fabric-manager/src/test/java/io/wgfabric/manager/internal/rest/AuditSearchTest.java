@@ -7,7 +7,7 @@ import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.internal.command.Command;
-import io.wgfabric.core.internal.state.InternalCommand;
+import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.manager.internal.rest.audit.AuditSearch.AuditSearchResponse;
 import io.wgfabric.protocol.internal.codec.Json;
 import java.time.Instant;

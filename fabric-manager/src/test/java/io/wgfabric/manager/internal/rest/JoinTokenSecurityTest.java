@@ -80,8 +80,8 @@ class JoinTokenSecurityTest extends ManagerTestBase {
     void tokenUseIsAllOrNothing() throws Exception {
         Address address = Address.parse("10.0.3.3");
         TreeSet<String> tags = new TreeSet<>(List.of("core", "eu"));
-        TokenIssuer.IssuedToken token = manager.issueToken(
-                new CreateTokenRequest("peer", null, 1, List.copyOf(tags), address, false, null, null, null, null));
+        TokenIssuer.IssuedToken token = manager.issueToken(new CreateTokenRequest(
+                "peer", null, 1, List.copyOf(tags), address, false, null, null, null, null, null, null, null));
         manager.join("taken");
         assertProblem("name-taken", postJoin(peerJoinRequest(token.text(), "taken")));
         assertEquals(0, currentState(token).used());

@@ -21,7 +21,7 @@ import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
-import io.wgfabric.core.internal.state.InternalCommand;
+import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;

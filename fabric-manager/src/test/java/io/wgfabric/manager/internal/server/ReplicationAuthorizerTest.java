@@ -23,13 +23,13 @@ import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.core.internal.crypto.ManagerEncryptionKey;
 import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.core.internal.log.RaftRole;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
-import io.wgfabric.core.internal.state.InternalCommand;
 import io.wgfabric.protocol.internal.crypto.NodeIdentity;
 import java.lang.reflect.Proxy;
 import java.net.InetAddress;
@@ -74,6 +74,9 @@ class ReplicationAuthorizerTest {
                 null,
                 false,
                 false,
+                null,
+                null,
+                null,
                 null,
                 null));
         for (int manager = 1; manager <= 3; manager++) {
@@ -182,6 +185,9 @@ class ReplicationAuthorizerTest {
                 address,
                 false,
                 false,
+                null,
+                null,
+                null,
                 null,
                 null));
         NodeName name = new NodeName("p" + number);

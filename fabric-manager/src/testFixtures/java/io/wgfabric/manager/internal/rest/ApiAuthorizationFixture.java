@@ -7,8 +7,8 @@ import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.core.internal.crypto.ManagerEncryptionKey;
-import io.wgfabric.core.internal.state.InternalCommand;
 import io.wgfabric.protocol.internal.FeatureLevels;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
@@ -131,6 +131,9 @@ final class ApiAuthorizationFixture implements AutoCloseable {
                 null,
                 false,
                 true,
+                null,
+                null,
+                null,
                 null,
                 null));
         return newNode(manager, token);

@@ -160,6 +160,7 @@ final class FakeIdentityProvider implements AutoCloseable {
                 Duration.ofMinutes(10),
                 null,
                 null,
+                null,
                 null);
     }
 

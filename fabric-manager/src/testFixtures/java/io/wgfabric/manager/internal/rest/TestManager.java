@@ -21,6 +21,7 @@ import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.core.internal.crypto.ManagerEncryptionKey;
 import io.wgfabric.core.internal.crypto.OperatorCredential;
 import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
@@ -36,9 +37,9 @@ import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.service.AgentlessDeviceService;
 import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
 import io.wgfabric.core.internal.service.NodeJoinService;
-import io.wgfabric.core.internal.state.InternalCommand;
 import io.wgfabric.manager.internal.relay.RelayKeyIssuer;
 import io.wgfabric.manager.internal.rest.auth.AuthFilter;
+import io.wgfabric.manager.internal.rest.auth.CredentialUseTracker;
 import io.wgfabric.manager.internal.rest.auth.PermissiveClientTrustManager;
 import io.wgfabric.manager.internal.server.ManagerHttpServer;
 import io.wgfabric.manager.internal.server.TestCluster;
@@ -142,7 +143,8 @@ final class TestManager implements AutoCloseable {
                 new ClonedNodeDetector(Timing.DEFAULT),
                 new OutdatedNetmapDetector(Timing.DEFAULT),
                 self,
-                clock);
+                clock,
+                new CredentialUseTracker());
         KeyPair keyPair = KeyPairs.generateP256();
         X509Certificate ca = keyring.ca().certificate();
         X509Certificate certificate = keyring.ca()

@@ -39,7 +39,7 @@ public final class PacketFilterCompiler {
         for (TrafficSourceOrDestination node : nodes) {
             for (String tag : node.tags()) {
                 nodesBySelector
-                        .computeIfAbsent(new PolicySelector(Kind.TAG, tag), key -> new ArrayList<>())
+                        .computeIfAbsent(PolicySelector.ofLabel(tag), key -> new ArrayList<>())
                         .add(node);
             }
         }

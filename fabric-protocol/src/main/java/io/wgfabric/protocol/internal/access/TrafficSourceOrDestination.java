@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param name the node name; null for a subnet
  * @param role the node role; null for a subnet
+ * @param tags see {@link Node#labels}
  * @param prefixes the addresses of the node or subnet
  */
 public record TrafficSourceOrDestination(
@@ -43,7 +44,7 @@ public record TrafficSourceOrDestination(
     }
 
     public static TrafficSourceOrDestination of(Node node) {
-        return of(node.name(), node.role(), node.tags(), node.addresses());
+        return of(node.name(), node.role(), node.labels(), node.addresses());
     }
 
     public static TrafficSourceOrDestination of(
@@ -63,7 +64,7 @@ public record TrafficSourceOrDestination(
     public boolean matches(PolicySelector selector) {
         return switch (selector.kind()) {
             case ANY -> role != null;
-            case TAG -> tags.contains(selector.value());
+            case TAG, USER, USER_GROUP -> tags.contains(selector.label());
             case ROLE -> role != null && selector.matchesRole(role);
             case NODE -> name != null && name.text().equals(selector.value());
             case NETWORK ->

@@ -34,7 +34,7 @@ public final class Backoff {
         Duration jitter;
         if (failure.is(ApiProblemType.OVERLOADED)) {
             jitter = nextWithin(MAX_CEILING.multipliedBy(2), Timing.MAX_RETRY_DELAY);
-        } else if (failure.is(ApiProblemType.NODE_QUARANTINED)) {
+        } else if (failure.is(ApiProblemType.NODE_QUARANTINED) || failure.is(ApiProblemType.NODE_EXPIRED)) {
             jitter = nextWithin(INITIAL_CEILING, Timing.MAX_RETRY_DELAY);
         } else {
             // The first retry must still meet the presence deadline, in case only this connection has failed.

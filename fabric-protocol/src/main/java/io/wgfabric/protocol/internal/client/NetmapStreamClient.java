@@ -250,9 +250,9 @@ public final class NetmapStreamClient implements AutoCloseable {
         }
     }
 
-    /** Returns the reason in a manager's message about a quarantine or removal, without the leading status. */
+    /** Returns the reason in a manager's message about a quarantine, expiry or removal, without the leading status. */
     public static String exclusionReason(String message) {
-        return message.replaceFirst("^(node \\S+ is )?(quarantined|removed): ", "");
+        return message.replaceFirst("^(node \\S+ is )?(quarantined|expired|removed): ", "");
     }
 
     /** Aborts a read that is blocked on an unresponsive manager. */

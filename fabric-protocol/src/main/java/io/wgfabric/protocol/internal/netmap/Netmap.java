@@ -249,7 +249,7 @@ public record Netmap(
      * @param api the REST API address of a manager
      * @param hub whether the node was explicitly made a hub or not; null for its role's default
      * @param routes the subnets currently routed to the node; null if there are none
-     * @param tags the node's tags that the access policy references; null if there are none
+     * @param tags the node's {@linkplain Node#labels labels} that the access policy references; null if there are none
      * @param gateway a device's current gateway, or a gateway's own ID; null for other nodes
      */
     public record Member(
@@ -305,8 +305,9 @@ public record Netmap(
 
         static Member of(Node node, Set<String> policyTags) {
             @Nullable SortedSet<String> tags = null;
-            if (!Collections.disjoint(node.tags(), policyTags)) {
-                tags = new TreeSet<>(node.tags());
+            Set<String> labels = node.labels();
+            if (!Collections.disjoint(labels, policyTags)) {
+                tags = new TreeSet<>(labels);
                 tags.retainAll(policyTags);
             }
             List<Prefix> routes = node.routing().activeRoutes();
@@ -453,13 +454,13 @@ public record Netmap(
         });
     }
 
-    /** Returns the node tags that the access policy references. Netmaps omit all other tags. */
+    /** Returns the labels that the access policy references. Netmaps omit all others. */
     static Set<String> policyTags(Cluster cluster) {
         return cluster.accessPolicy().stream()
                 .flatMap(policy -> policy.expandedRules().stream())
                 .flatMap(rule -> Stream.concat(rule.from().stream(), rule.to().stream()))
-                .filter(selector -> selector.kind() == PolicySelector.Kind.TAG)
-                .map(PolicySelector::value)
+                .map(PolicySelector::label)
+                .filter(Objects::nonNull)
                 .collect(Collectors.toUnmodifiableSet());
     }
 

@@ -190,7 +190,7 @@ public final class NodeVisibility {
         matches.add(PolicySelector.ANY);
         matches.add(new PolicySelector(Kind.NODE, node.name().text()));
         Optional.ofNullable(roles.get(node.role())).ifPresent(matches::add);
-        node.tags().forEach(tag -> matches.add(new PolicySelector(Kind.TAG, tag)));
+        node.labels().forEach(label -> matches.add(PolicySelector.ofLabel(label)));
         List<Address> addresses = node.usableAddresses();
         ranges.forEach((selector, range) -> {
             if (addresses.stream().anyMatch(range::contains) || subnets.stream().anyMatch(range::overlaps)) {

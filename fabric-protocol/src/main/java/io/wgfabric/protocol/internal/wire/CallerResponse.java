@@ -20,7 +20,7 @@ public record CallerResponse(Revision revision, @Nullable CallingNode node, long
      * @param id the node ID
      * @param name the node name
      * @param nameApproved whether an operator or a token has assigned or approved the name
-     * @param tags the node's tags
+     * @param tags the node's tags, and {@code user:NAME} and {@code group:NAME} for its owner
      */
     public record CallingNode(NodeId id, NodeName name, boolean nameApproved, List<String> tags) {}
 }

@@ -44,6 +44,7 @@ import org.jspecify.annotations.Nullable;
  * @param failure why the node cannot pass traffic; null if it can
  * @param reconcileError why the agent could not completely apply or store its netmap; null if it could
  * @param declinedRoutes the ranges in which the node declines subnet routes; null if there are none
+ * @param os the node's operating system, for display only; null if it is unknown
  */
 @SentByAgent
 public record Heartbeat(
@@ -67,7 +68,8 @@ public record Heartbeat(
 
         @Nullable String failure,
         @Nullable String reconcileError,
-        @Nullable List<Prefix> declinedRoutes) {
+        @Nullable List<Prefix> declinedRoutes,
+        @Nullable String os) {
     /**
      * The HTTP header that carries the unique ID of a running agent process. Each process chooses its own ID, which
      * lets managers detect cloned hosts.
@@ -141,6 +143,7 @@ public record Heartbeat(
         require(
                 exitSubnets == null || exitSubnets.size() <= MAX_EXIT_SUBNETS,
                 "heartbeat field 'exitSubnets' must list at most " + MAX_EXIT_SUBNETS + " subnets");
+        requirePrintable("os", os);
         requirePrintable("failure", failure);
         requirePrintable("reconcileError", reconcileError);
         require(
@@ -230,6 +233,7 @@ public record Heartbeat(
     public Builder toBuilder() {
         return builder(epoch, applied, converged, version, backend)
                 .maxFeatureLevel(maxFeatureLevel)
+                .os(os)
                 .peers(peers)
                 .traffic(traffic)
                 .caGeneration(caGeneration)
@@ -257,6 +261,7 @@ public record Heartbeat(
         private final String version;
         private int maxFeatureLevel = FeatureLevels.LATEST;
         private final String backend;
+        private @Nullable String os;
         private int peers;
         private @Nullable TrafficStats traffic;
         private int caGeneration;
@@ -292,6 +297,11 @@ public record Heartbeat(
 
         public Builder maxFeatureLevel(int value) {
             maxFeatureLevel = value;
+            return this;
+        }
+
+        public Builder os(@Nullable String value) {
+            os = value;
             return this;
         }
 
@@ -386,7 +396,8 @@ public record Heartbeat(
                     exitSubnets,
                     failure,
                     reconcileError,
-                    declinedRoutes);
+                    declinedRoutes,
+                    os);
         }
     }
 }

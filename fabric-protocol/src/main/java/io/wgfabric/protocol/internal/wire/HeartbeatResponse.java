@@ -3,6 +3,7 @@ package io.wgfabric.protocol.internal.wire;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
+import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -15,12 +16,14 @@ import org.jspecify.annotations.Nullable;
  * @param clusterSize the number of nodes, by which agents pace their reports; a netmap may list only a few of them
  * @param sparse true if the manager has granted the sparse probes that the node asked for, and with them a longer
  *     deadline and heartbeat interval; otherwise null
+ * @param signIn when the sign-in of the node's owner expires; null if the node does not expire
  */
 public record HeartbeatResponse(
         @Nullable MonitoringAssignment monitoring,
         boolean probed,
         @Nullable Integer clusterSize,
-        @Nullable Boolean sparse) {
+        @Nullable Boolean sparse,
+        @Nullable SignInStatus signIn) {
     /**
      * A manager's instruction to a node to monitor routes for failover. The node then sends a heartbeat with a {@link
      * Heartbeat.ForwardingReport} at the shorter interval for failover.
@@ -37,4 +40,13 @@ public record HeartbeatResponse(
      * @param endpoint the source address and port of the device's last packet
      */
     public record DeviceEndpoint(NodeId device, Endpoint endpoint) {}
+
+    /**
+     * The sign-in on which the access of a user's node depends.
+     *
+     * @param owner the user's name
+     * @param expires when the node loses access unless the user signs in again
+     * @param expiresSoon whether it is time to warn the user
+     */
+    public record SignInStatus(String owner, Instant expires, boolean expiresSoon) {}
 }

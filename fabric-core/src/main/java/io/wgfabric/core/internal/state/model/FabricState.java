@@ -40,7 +40,8 @@ public record FabricState(
         AddressAllocator addresses,
         IdempotencyTable requests,
         AuditLogHashChain audit,
-        AuditLogHashChain nodeAudit) {
+        AuditLogHashChain nodeAudit,
+        AccessTable access) {
 
     /** The cluster's cryptographic keys. Holds encrypted private keys, public keys and their rotation state. */
     public record Keyring(
@@ -71,7 +72,8 @@ public record FabricState(
                 AddressAllocator.empty(),
                 IdempotencyTable.empty(),
                 AuditLogHashChain.empty(),
-                AuditLogHashChain.empty());
+                AuditLogHashChain.empty(),
+                AccessTable.EMPTY);
     }
 
     /** Returns all managers, whether or not they are voters yet, ordered by ID. */

@@ -90,6 +90,11 @@ public final class AuditSearch {
         Map<String, String> names = new HashMap<>();
         Stream.concat(view.removedNodes().stream().map(RemovedNode::node), view.nodes().stream())
                 .forEach(node -> names.put(node.id().text(), node.name().text()));
+        view.users().forEach(user -> names.put(user.id(), user.name()));
+        // A revoked credential is still named by what it has created.
+        view.tokens()
+                .forEach(token -> names.putIfAbsent(
+                        token.provenance().creator(), token.provenance().creatorName()));
         view.operators().forEach(operator -> names.put(operator.id().text(), operator.name()));
         return Stream.concat(
                         view.audit().stream().map(entry -> AuditMatch.of(entry, false, names)),

@@ -60,6 +60,11 @@ public final class AuthFilter {
 
     private static final double OPERATOR_WRITES_PER_SECOND = 0.5;
 
+    /** The maximum burst of sign-ins and changes per user without a role. Each is an entry in the audit log. */
+    private static final int ACCOUNT_WRITE_BURST = 60;
+
+    private static final double ACCOUNT_WRITES_PER_SECOND = 1 / 60.0;
+
     private static final String BEARER_PREFIX = "Bearer ";
 
     /** Maximum size of the verified certificate cache. A miss costs one signature check. */
@@ -73,6 +78,8 @@ public final class AuthFilter {
     private final RateLimiter nodeLimiter = new RateLimiter(System::nanoTime, NODE_BURST, NODE_PER_SECOND);
     private final RateLimiter operatorLimiter =
             new RateLimiter(System::nanoTime, OPERATOR_WRITE_BURST, OPERATOR_WRITES_PER_SECOND);
+    private final RateLimiter accountLimiter =
+            new RateLimiter(System::nanoTime, ACCOUNT_WRITE_BURST, ACCOUNT_WRITES_PER_SECOND);
     private final WebUiSessionStore sessions;
     private final OidcAuthenticator oidc;
     private final Map<X509Certificate, NodeIdentity> verified;
@@ -195,11 +202,14 @@ public final class AuthFilter {
 
     private ApiCallerIdentity resolveCredential(
             X509Certificate @Nullable [] chain, @Nullable String authorization, String remoteAddress) {
+        if (authorization != null && authorization.startsWith(BEARER_PREFIX + NodeSignInBroker.ACCOUNT.prefix())) {
+            return oidc.authenticateAccount(authorization.substring(BEARER_PREFIX.length()), remoteAddress);
+        }
         FabricStateView view = fabric.view();
         if (authorization != null && authorization.startsWith(BEARER_PREFIX)) {
             return OperatorCredential.parse(authorization.substring(BEARER_PREFIX.length()))
                     .flatMap(credential -> view.operator(credential.id()).filter(credential::authenticates))
-                    .<ApiCallerIdentity>map(operator -> new ApiCallerIdentity.OperatorUser(operator, remoteAddress))
+                    .map(operator -> ApiCallerIdentity.of(operator, remoteAddress, clock.instant()))
                     .orElse(new ApiCallerIdentity.Anonymous(
                             remoteAddress, "operator credential is unknown, or it was revoked"));
         }
@@ -268,6 +278,9 @@ public final class AuthFilter {
 
     /** Rejects a write request if its API credential has exceeded the rate limit; admins are exempt. */
     public void rateLimitWrite(ApiCallerIdentity caller) {
+        if (caller instanceof ApiCallerIdentity.AccountUser user && !accountLimiter.tryAcquire(user.id())) {
+            throw rateLimited("too many sign-ins and changes by this user; retry in a few minutes");
+        }
         if (caller instanceof ApiCallerIdentity.ApiUser user
                 && user.role() != OperatorRole.ADMIN
                 && !operatorLimiter.tryAcquire(user.id())) {

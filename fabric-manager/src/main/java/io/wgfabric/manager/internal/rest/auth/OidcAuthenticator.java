@@ -47,7 +47,7 @@ public final class OidcAuthenticator implements AutoCloseable {
     private static final int MAX_SIGN_INS = 64;
     private static final int MAX_SIGN_INS_PER_SOURCE = 4;
 
-    private static final ThreadFactory THREADS = task -> {
+    static final ThreadFactory THREADS = task -> {
         Thread thread = new Thread(task, "fabric-sign-in");
         thread.setDaemon(true);
         return thread;
@@ -86,14 +86,22 @@ public final class OidcAuthenticator implements AutoCloseable {
             return CompletableFuture.failedFuture(new SignInRejectedException(
                     "this cluster has no identity provider; request an operator credential file from an admin"));
         }
-        RelyingParty party =
-                current.updateAndGet(old -> old != null && old.provider().equals(provider) ? old : newParty(provider));
-        return CompletableFuture.completedFuture(Objects.requireNonNull(party)).thenCompose(unchecked(action));
+        return CompletableFuture.completedFuture(partyFor(provider)).thenCompose(unchecked(action));
+    }
+
+    RelyingParty partyFor(IdentityProvider provider) {
+        return Objects.requireNonNull(
+                current.updateAndGet(old -> old != null && old.provider().equals(provider) ? old : newParty(provider)));
+    }
+
+    /** Runs a blocking step of a sign-in, which counts against the quota of its source address. */
+    <T> CompletableFuture<T> signInStep(String remoteAddress, Step<RelyingParty, T> step) {
+        return orProblem(offload(signInQuota, remoteAddress, step));
     }
 
     private RelyingParty newParty(IdentityProvider provider) {
         return new RelyingParty(
-                provider, new ProviderKeyCache(provider, () -> store.clientSecret(provider), clock, THREADS), clock);
+                provider, new ProviderKeyCache(provider, () -> store.clientSecret(provider), clock), clock);
     }
 
     /** Returns whether a bearer token is a CLI user's credential, or a JWT, which starts with Base64-encoded JSON. */
@@ -121,6 +129,23 @@ public final class OidcAuthenticator implements AutoCloseable {
         });
     }
 
+    /** Authenticates a user who has signed in to manage their own nodes. */
+    ApiCallerIdentity authenticateAccount(String token, String remoteAddress) {
+        return store.provider()
+                .flatMap(provider -> NodeSignInBroker.ACCOUNT.open(store.sessionCipher(), provider, token))
+                .filter(session -> clock.instant().isBefore(session.expires()))
+                .map(session -> unlessRemoved(new ApiCallerIdentity.AccountUser(session.user(), remoteAddress)))
+                .orElse(new ApiCallerIdentity.Anonymous(remoteAddress, "session has expired; sign in again"));
+    }
+
+    private ApiCallerIdentity unlessRemoved(ApiCallerIdentity caller) {
+        return store.user(caller.actor().id())
+                .filter(user -> user.removed() != null)
+                .<ApiCallerIdentity>map(user -> new ApiCallerIdentity.Anonymous(
+                        caller.remoteAddress(), String.valueOf(user.accessProblem(null))))
+                .orElse(caller);
+    }
+
     private boolean isKnown(RelyingParty party, String idToken) {
         ProviderKeyCache.Entry entry = party.keys().latest().orElse(null);
         try {
@@ -140,21 +165,21 @@ public final class OidcAuthenticator implements AutoCloseable {
     /** Completes a browser sign-in by exchanging its authorization code. Fails if the user has no role. */
     public CompletableFuture<SessionOwner> redeem(
             OpenIdClient.SignInAttempt attempt, SignInRequest response, String remoteAddress) {
-        return orProblem(offload(signInQuota, remoteAddress, party -> {
+        return signInStep(remoteAddress, party -> {
             OpenIdClient.Tokens tokens = party.client().redeem(attempt, response);
             return new OidcSessionOwner(
                     party.provider(), party.verifySignIn(tokens, attempt.nonce()), tokens.refreshToken());
-        }));
+        });
     }
 
     /** Starts a CLI sign-in. */
     public CompletableFuture<DeviceSignIn> startDeviceSignIn(String remoteAddress) {
-        return orProblem(offload(signInQuota, remoteAddress, terminals::start));
+        return signInStep(remoteAddress, terminals::start);
     }
 
     /** Asks the provider once whether the user has confirmed a CLI sign-in. */
     public CompletableFuture<UserTokenResponse> pollDeviceSignIn(String deviceCode, String remoteAddress) {
-        return orProblem(offload(signInQuota, remoteAddress, party -> terminals.poll(party, deviceCode)));
+        return signInStep(remoteAddress, party -> terminals.poll(party, deviceCode));
     }
 
     /** Renews a CLI user's credential. */
@@ -209,7 +234,7 @@ public final class OidcAuthenticator implements AutoCloseable {
                 verify.apply(party).thenApply(unchecked(user -> user.authorize(party.provider(), clock.instant()))));
         return authorized.handle((user, failure) -> {
             if (failure == null) {
-                return new ApiCallerIdentity.OidcUser(user, remoteAddress);
+                return unlessRemoved(new ApiCallerIdentity.OidcUser(user, remoteAddress));
             }
             if (ProblemDetails.unwrap(failure) instanceof SignInRejectedException rejection) {
                 return new ApiCallerIdentity.Anonymous(remoteAddress, rejection.getMessage());
@@ -237,7 +262,7 @@ public final class OidcAuthenticator implements AutoCloseable {
                 : new CompletionException(cause);
     }
 
-    private interface Step<T, R> {
+    interface Step<T, R> {
         R apply(T input) throws IOException;
     }
 
@@ -302,7 +327,7 @@ public final class OidcAuthenticator implements AutoCloseable {
             }
             OpenIdClient.Tokens tokens = party.client().refresh(token);
             refreshToken = tokens.refreshToken();
-            return party.verifyRefresh(tokens, original);
+            return party.verifyRefresh(tokens, original.subject(), original.name());
         }
     }
 

@@ -60,18 +60,18 @@ final class RelyingParty {
     }
 
     /** Verifies refreshed tokens (OpenID Connect Core 1.0 section 12.2). Groups are never carried over. */
-    VerifiedUser verifyRefresh(Tokens tokens, VerifiedUser previous) throws IOException {
+    VerifiedUser verifyRefresh(Tokens tokens, String subject, String name) throws IOException {
         if (tokens.idToken() == null) {
-            ProviderClaims claims = userInfo(tokens, previous.subject())
+            ProviderClaims claims = userInfo(tokens, subject)
                     .orElseThrow(() -> new SignInRejectedException("cannot recheck the '" + provider.groupsClaim()
                             + "' claim: the identity provider returned no ID token and has no UserInfo endpoint"));
-            return toUser(claims, previous.name(), clock.instant().plus(provider.recheck()));
+            return toUser(claims, name, clock.instant().plus(provider.recheck()));
         }
         ProviderClaims idToken = verify(tokens.idToken(), null);
-        if (!idToken.subject().equals(previous.subject())) {
+        if (!idToken.subject().equals(subject)) {
             throw new SignInRejectedException("the identity provider returned another user");
         }
-        return toUser(claimsWithGroups(idToken, tokens), idToken.name().orElse(previous.name()), idToken.expiresAt());
+        return toUser(claimsWithGroups(idToken, tokens), idToken.name().orElse(name), idToken.expiresAt());
     }
 
     private VerifiedUser toUser(ProviderClaims claims, String name, Instant expiresAt) throws SignInRejectedException {

@@ -77,7 +77,11 @@ final class TerminalSignInBroker {
     UserTokenResponse refresh(RelyingParty party, RefreshGrant grant) throws IOException {
         Tokens tokens = party.client().refresh(grant.refreshToken());
         try {
-            return issue(party.provider(), party.verifyRefresh(tokens, grant.user()), tokens);
+            return issue(
+                    party.provider(),
+                    party.verifyRefresh(
+                            tokens, grant.user().subject(), grant.user().name()),
+                    tokens);
         } catch (SignInRejectedException e) {
             throw e;
         } catch (IOException e) {

@@ -1,14 +1,21 @@
 package io.wgfabric.manager.internal.rest.auth;
 
+import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.state.IdentityProvider;
+import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.manager.internal.oidc.ProviderClaims;
 import io.wgfabric.manager.internal.oidc.SignInRejectedException;
 import java.time.Instant;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /**
  * What the identity provider last confirmed about a user.
@@ -33,6 +40,18 @@ record VerifiedUser(String subject, String name, List<String> groups, Instant ve
     /** Returns the settings on which a verification depends. Sessions end when they change. */
     static String binding(IdentityProvider provider) {
         return String.join("\n", provider.issuer(), provider.client(), provider.groupsClaim());
+    }
+
+    /** Returns the groups that the cluster can store. Those that decide whether the user may own nodes come first. */
+    SortedSet<String> storableGroups(IdentityProvider provider) {
+        Set<String> decisive =
+                provider.nodes() == null ? Set.of() : provider.nodes().groups();
+        return groups.stream()
+                .filter(User::isValidGroup)
+                .sorted(Comparator.comparing((String group) -> !decisive.contains(group))
+                        .thenComparing(Comparator.naturalOrder()))
+                .limit(ClusterLimits.MAX_USER_GROUPS)
+                .collect(Collectors.toCollection(TreeSet::new));
     }
 
     Instant validUntil(IdentityProvider provider) {

@@ -151,17 +151,25 @@ public final class ApiRequests {
      * @param name the unique name of the person or program that uses the credential
      * @param role the role that the credential grants
      * @param secretHash the SHA-256 of the 32-byte secret
+     * @param tags the only tags whose nodes and tokens the credential may change; absent for no such limit
+     * @param owner the name or ID of the user who will hold the credential; an unknown name creates a local user
+     * @param ttlSeconds the lifetime, at most 366 days; absent for no expiry
+     * @param description a note on the purpose of the credential
      */
     public record CreateOperatorRequest(
             OperatorId id,
             String name,
             @TextOf(OperatorRole.class) String role,
-            Bytes secretHash) {
+            Bytes secretHash,
+            @Nullable SortedSet<String> tags,
+            @Nullable String owner,
+            @Nullable Long ttlSeconds,
+            @Nullable String description) {
         /**
          * Converts this request to an {@link Operator}. Throws {@link IllegalArgumentException} for an invalid field.
          */
         public Operator operator() {
-            return new Operator(id, name, OperatorRole.parse(role), secretHash);
+            return new Operator(id, name, OperatorRole.parse(role), secretHash, tags, null, null, null);
         }
     }
 
@@ -173,7 +181,8 @@ public final class ApiRequests {
      * @param issuer the provider's issuer URL
      * @param client the cluster's client ID at the provider
      * @param roles the role of each group; a user gets the highest role among their groups, and no access without one
-     * @param scopes the scopes to request; defaults to {@code openid} and {@code profile}
+     * @param scopes the scopes to request; defaults to {@code openid} and {@code profile}, and with {@code nodes} also
+     *     {@code offline_access}
      * @param groupsClaim the claim that lists a user's groups; defaults to {@code groups}
      * @param recheckSeconds how often an account is revalidated with the provider; defaults to 300
      * @param ca the PEM certificates that the provider's TLS certificate must chain to; defaults to the Java trust store
@@ -181,6 +190,7 @@ public final class ApiRequests {
      * @param clientAuthMethod {@code client_secret_basic}, the default with a secret, or {@code client_secret_post};
      *     without {@code clientSecret}, it keeps the stored secret
      * @param authorizationParameters additional parameters of a browser's authorization request, such as {@code prompt}
+     * @param nodes which users may own nodes; absent if none may
      */
     public record IdentityProviderSettings(
             String issuer,
@@ -192,7 +202,8 @@ public final class ApiRequests {
             @Nullable String ca,
             @Nullable String clientSecret,
             @Nullable @TextOf(ClientAuthMethod.class) String clientAuthMethod,
-            @Nullable Map<String, String> authorizationParameters) {
+            @Nullable Map<String, String> authorizationParameters,
+            @Nullable UserNodeSettings nodes) {
         public static IdentityProviderSettings of(IdentityProvider provider) {
             Map<String, String> roles = new TreeMap<>();
             provider.roles().forEach((group, access) -> roles.put(group, access.text()));
@@ -209,7 +220,8 @@ public final class ApiRequests {
                     provider.clientAuthMethod() == null
                             ? null
                             : provider.clientAuthMethod().text(),
-                    provider.authorizationParameters());
+                    provider.authorizationParameters(),
+                    provider.nodes() == null ? null : UserNodeSettings.of(provider.nodes()));
         }
 
         /**
@@ -236,13 +248,18 @@ public final class ApiRequests {
             return new IdentityProvider(
                     issuer,
                     client,
-                    Objects.requireNonNullElse(scopes, List.of("openid", "profile")),
+                    Objects.requireNonNullElse(
+                            scopes,
+                            nodes == null
+                                    ? List.of("openid", "profile")
+                                    : List.of("openid", "profile", "offline_access")),
                     Objects.requireNonNullElse(groupsClaim, "groups"),
                     parsed,
                     Duration.ofSeconds(Objects.requireNonNullElse(recheckSeconds, 300)),
                     ca,
                     authMethod(),
-                    authorizationParameters);
+                    authorizationParameters,
+                    nodes == null ? null : nodes.toUserNodes());
         }
 
         private @Nullable ClientAuthMethod authMethod() {
@@ -257,6 +274,43 @@ public final class ApiRequests {
             return "IdentityProviderSettings[" + issuer + "]";
         }
     }
+
+    /**
+     * The conditions under which the provider's users add their own nodes.
+     *
+     * @param groups the groups whose members may own nodes
+     * @param maxPerUser how many nodes each of them may own; defaults to 10
+     * @param expirySeconds how long a node has access after its owner has signed in for it; defaults to 30 days
+     * @param trustNames whether users cannot choose their names at the provider, so that a new user may have a name to which the
+     *     access policy already refers; defaults to false
+     */
+    public record UserNodeSettings(
+            SortedSet<String> groups,
+            @Nullable Integer maxPerUser,
+            @Nullable Long expirySeconds,
+            @Nullable Boolean trustNames) {
+        static UserNodeSettings of(IdentityProvider.UserNodes nodes) {
+            return new UserNodeSettings(
+                    nodes.groups(), nodes.maxPerUser(), nodes.expiry().toSeconds(), nodes.trustNames());
+        }
+
+        IdentityProvider.UserNodes toUserNodes() {
+            return new IdentityProvider.UserNodes(
+                    Objects.requireNonNullElse(groups, Collections.emptySortedSet()),
+                    Objects.requireNonNullElse(maxPerUser, 10),
+                    expirySeconds == null ? Duration.ofDays(30) : Duration.ofSeconds(expirySeconds),
+                    Boolean.TRUE.equals(trustNames));
+        }
+    }
+
+    /**
+     * A request to give a node a tag for a limited time.
+     *
+     * @param tag the tag, which the node must not have permanently
+     * @param seconds the time from now until the tag is removed, at most 366 days
+     * @param reason why the access is needed, for the audit log
+     */
+    public record GrantTagRequest(String tag, long seconds, String reason) {}
 
     /**
      * A request to exchange a single-use code for a web UI session.

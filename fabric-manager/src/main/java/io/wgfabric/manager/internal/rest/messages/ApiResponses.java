@@ -7,6 +7,8 @@ import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.api.internal.schema.TextOf;
 import io.wgfabric.api.internal.state.OperatorId;
 import io.wgfabric.api.internal.state.Topology;
+import io.wgfabric.api.net.PortRange;
+import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.manager.client.model.PolicyVersionInfo;
 import java.time.Instant;
@@ -93,9 +95,15 @@ public final class ApiResponses {
      * @param scopes the scopes to request when signing in
      * @param recheckSeconds how often an account is revalidated with the provider
      * @param loginCommand the command for signing in from a terminal
+     * @param joinCommand the command with which a user adds a node; absent if users cannot own nodes
      */
     public record IdentityProviderInfo(
-            String issuer, String client, List<String> scopes, long recheckSeconds, String loginCommand) {}
+            String issuer,
+            String client,
+            List<String> scopes,
+            long recheckSeconds,
+            String loginCommand,
+            @Nullable String joinCommand) {}
 
     /**
      * The cluster's identity provider settings.
@@ -163,4 +171,29 @@ public final class ApiResponses {
      * @param error the failure that its agent reports; absent if it reports none
      */
     public record PendingNode(NodeName name, @Nullable String error) {}
+
+    /**
+     * What the access policy allows to and from one node.
+     *
+     * @param hasPolicy false if no policy is set, so that all traffic is allowed
+     * @param inbound the rules that let others reach the node; empty unless the node is active
+     * @param outbound the rules that let the node reach others; empty unless the node is active
+     */
+    public record NodeAccessResponse(boolean hasPolicy, List<RuleAccess> inbound, List<RuleAccess> outbound) {}
+
+    /**
+     * The other side of the connections that one rule allows for a node.
+     *
+     * @param rule the number of the rule, starting at 1
+     * @param selectors its sources or destinations, with groups expanded
+     * @param ports the ports; absent for all
+     * @param nodeCount how many other active nodes match
+     * @param nodes the first 20 of them, by name
+     */
+    public record RuleAccess(
+            int rule,
+            List<PolicySelector> selectors,
+            @Nullable List<PortRange> ports,
+            int nodeCount,
+            List<NodeName> nodes) {}
 }

@@ -1,9 +1,12 @@
 package io.wgfabric.manager.internal.rest.messages;
 
 import io.wgfabric.api.internal.schema.TextOf;
-import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.internal.state.OperatorId;
 import io.wgfabric.api.security.OperatorRole;
+import io.wgfabric.api.security.Provenance;
+import java.time.Instant;
+import java.util.SortedSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An API credential, without its secret.
@@ -11,13 +14,16 @@ import io.wgfabric.api.security.OperatorRole;
  * @param id the public part of the credential
  * @param name the unique name of the person or program that uses the credential
  * @param role the role that the credential grants
+ * @param tags the only tags whose nodes and tokens the credential may change; absent for no such limit
+ * @param owner the name of the user who holds the credential; absent if none was named
+ * @param expires when the credential stops working; absent if it does not expire
+ * @param provenance who created the credential and why, and its last use, which may be up to an hour out of date
  */
 public record OperatorInfo(
         OperatorId id,
         String name,
-        @TextOf(OperatorRole.class) String role) {
-
-    public static OperatorInfo of(Operator operator) {
-        return new OperatorInfo(operator.id(), operator.name(), operator.role().text());
-    }
-}
+        @TextOf(OperatorRole.class) String role,
+        @Nullable SortedSet<String> tags,
+        @Nullable String owner,
+        @Nullable Instant expires,
+        Provenance provenance) {}

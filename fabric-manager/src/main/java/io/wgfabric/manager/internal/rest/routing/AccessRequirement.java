@@ -31,7 +31,11 @@ public enum AccessRequirement {
     RENEWING,
     /** Allows only active managers. */
     MANAGER,
-    /** Any caller with an operator credential or a single sign-on identity, regardless of role. */
+    /** A user who has signed in to manage their own nodes. */
+    ACCOUNT,
+    /** A credential that can only download backups. */
+    BACKUP,
+    /** An operator credential or signed-in user with at least the viewer role. */
     VIEWER,
     /** An API credential or signed-in user with write access. */
     OPERATOR,
@@ -50,8 +54,9 @@ public enum AccessRequirement {
                         && (pathNode == null || matchesPath(member.node(), pathNode));
             case LEAVING -> caller instanceof Member member && matchesPath(member.node(), pathNode);
             case RENEWING ->
-                ITSELF.allows(caller, pathNode)
-                        || (pathNode != null && PENDING.allows(caller, pathNode))
+                (caller instanceof Member member
+                                && !member.node().isQuarantined()
+                                && matchesPath(member.node(), pathNode))
                         || (caller instanceof ExpiredNode expired
                                 && !expired.node().isQuarantined()
                                 && matchesPath(expired.node(), pathNode));
@@ -59,8 +64,10 @@ public enum AccessRequirement {
                 caller instanceof Member member
                         && member.node().isActive()
                         && member.node().isManager();
-            case VIEWER -> caller instanceof ApiUser;
-            case OPERATOR -> caller instanceof ApiUser user && user.role() != OperatorRole.VIEWER;
+            case ACCOUNT -> caller instanceof ApiCallerIdentity.AccountUser;
+            case BACKUP -> caller instanceof ApiUser user && user.role() == OperatorRole.BACKUP;
+            case VIEWER -> caller instanceof ApiUser user && user.role() != OperatorRole.BACKUP;
+            case OPERATOR -> caller instanceof ApiUser user && user.role().compareTo(OperatorRole.OPERATOR) >= 0;
             case ADMIN -> caller instanceof ApiUser user && user.role() == OperatorRole.ADMIN;
         };
     }
@@ -94,7 +101,7 @@ public enum AccessRequirement {
                             + "; its agent renews it automatically if the clock is correct");
         }
         if (caller instanceof ExpiredNode expired) {
-            return quarantined(expired.node(), expired.asOf());
+            return excluded(expired.node(), expired.asOf());
         }
         if (caller instanceof RemovedMember removed) {
             return ProblemDetails.asOf(
@@ -109,18 +116,19 @@ public enum AccessRequirement {
             return ProblemDetails.asOf(member.asOf(), 403, ApiProblemType.NODE_PENDING, pendingMessage(member.node()));
         }
         if (caller instanceof Member member && !member.node().isActive()) {
-            return quarantined(member.node(), member.asOf());
+            return excluded(member.node(), member.asOf());
         }
         return ProblemDetails.of(
                 403, Reason.NOT_ALLOWED, "permission denied; use a credential that allows this operation");
     }
 
-    private static ProblemDetails quarantined(Node node, StateVersion asOf) {
+    private static ProblemDetails excluded(Node node, StateVersion asOf) {
         return ProblemDetails.asOf(
                 asOf,
                 403,
-                ApiProblemType.NODE_QUARANTINED,
-                "node " + node.name() + " is quarantined: " + node.status().cause());
+                node.isExpired() ? ApiProblemType.NODE_EXPIRED : ApiProblemType.NODE_QUARANTINED,
+                "node " + node.name() + " is " + node.state().text() + ": "
+                        + node.status().cause());
     }
 
     public static String pendingMessage(Node node) {

@@ -6,6 +6,8 @@ import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.OperatorRole;
+import java.time.Instant;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** The identity of a request's sender, as determined when the request arrived. */
@@ -25,6 +27,14 @@ public sealed interface ApiCallerIdentity {
 
     /** Returns the caller's identity for the audit log. */
     Actor actor();
+
+    /** Returns the caller that has proved possession of an operator credential, which may have expired. */
+    static ApiCallerIdentity of(Operator operator, String remoteAddress, Instant now) {
+        return operator.isValidAt(now)
+                ? new OperatorUser(operator, remoteAddress)
+                : new Anonymous(
+                        remoteAddress, "operator credential " + operator.name() + " expired at " + operator.expires());
+    }
 
     /** A caller without a valid credential. The reason is null if it presented none. */
     record Anonymous(String remoteAddress, @Nullable String reason) implements ApiCallerIdentity {
@@ -72,7 +82,20 @@ public sealed interface ApiCallerIdentity {
         }
     }
 
-    /** A caller with the viewer, operator or admin role. */
+    /** A user who has signed in to manage only their own nodes. */
+    record AccountUser(Actor.User user, String remoteAddress) implements ApiCallerIdentity {
+        @Override
+        public String id() {
+            return user.id();
+        }
+
+        @Override
+        public Actor actor() {
+            return Actor.user(user, remoteAddress);
+        }
+    }
+
+    /** A caller with a role. */
     sealed interface ApiUser extends ApiCallerIdentity {
         @Override
         String id();
@@ -96,7 +119,7 @@ public sealed interface ApiCallerIdentity {
 
         @Override
         public OperatorRole role() {
-            return user.role();
+            return Objects.requireNonNull(user.role());
         }
 
         @Override

@@ -1,6 +1,7 @@
 package io.wgfabric.manager.internal.rest.routing;
 
 import io.wgfabric.manager.internal.rest.messages.Page;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -59,6 +60,16 @@ public record ApiRoute(
                 "",
                 new RequestSpec(null, List.of(), !method.equals(GET)),
                 new ResponseSpec(204, null, null, null, Set.of()));
+    }
+
+    /** Like {@link #of}, in the order in which route tables are easiest to read. */
+    public static ApiRoute route(
+            String method,
+            String path,
+            Consumer<RestExchange> handler,
+            AccessRequirement first,
+            AccessRequirement... more) {
+        return of(method, path, EnumSet.of(first, more), handler);
     }
 
     public String name() {

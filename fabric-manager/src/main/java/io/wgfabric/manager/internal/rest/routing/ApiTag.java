@@ -18,6 +18,10 @@ public enum ApiTag {
     MESH,
     /** Grant access to this API, with operator credentials or an OpenID Connect provider. */
     OPERATORS,
+    /** Inspect and remove the people who own nodes or have created credentials. */
+    USERS,
+    /** Add, renew and remove your own nodes, after signing in through the identity provider. */
+    ACCOUNT,
     /** Rotate the keys with which the cluster signs and encrypts. */
     KEYS,
     /** Read the cluster's status and audit log, and back up its state. */

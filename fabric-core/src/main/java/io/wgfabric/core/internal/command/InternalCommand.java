@@ -1,4 +1,4 @@
-package io.wgfabric.core.internal.state;
+package io.wgfabric.core.internal.command;
 
 import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.common.Bytes;
@@ -6,11 +6,13 @@ import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.api.internal.state.KeyRotation;
 import io.wgfabric.api.internal.state.Operator;
+import io.wgfabric.api.internal.state.OperatorId;
 import io.wgfabric.api.internal.state.PresharedKeyState;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.net.Address;
@@ -21,8 +23,6 @@ import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodePublicKeys;
-import io.wgfabric.core.internal.command.AgentlessDeviceSpec;
-import io.wgfabric.core.internal.command.Command;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -75,6 +75,8 @@ public sealed interface InternalCommand extends Command.Internal {
      * @param needsApproval whether joining nodes need an operator's approval; not allowed for managers
      * @param grace how long its ephemeral nodes can be offline; null for {@link ClusterLimits#DEFAULT_EPHEMERAL_GRACE}
      * @param name the name that the joining node gets, whatever name it asks for; null to let the node choose
+     * @param owner the name or ID of the local user who owns the nodes; an unknown name creates that user
+     * @param groups the owner's new groups; null to leave them unchanged
      */
     record CreateToken(
             TokenId token,
@@ -87,7 +89,10 @@ public sealed interface InternalCommand extends Command.Internal {
             boolean ephemeral,
             boolean needsApproval,
             @Nullable Duration grace,
-            @Nullable NodeName name)
+            @Nullable NodeName name,
+            @Nullable String description,
+            @Nullable String owner,
+            @Nullable SortedSet<String> groups)
             implements InternalCommand {
         public CreateToken {
             Objects.requireNonNull(token);
@@ -407,6 +412,101 @@ public sealed interface InternalCommand extends Command.Internal {
         /** Returns the name of the client secret among the cluster's secrets. There is at most one. */
         public static Optional<String> findSecret(SortedMap<String, Bytes> secrets) {
             return secrets.tailMap(PREFIX).keySet().stream().findFirst().filter(name -> name.startsWith(PREFIX));
+        }
+    }
+
+    /** Records the groups and the encrypted refresh token of the acting user, who has signed in to own nodes. */
+    record SignInUser(String user, SortedSet<String> groups, Bytes refreshToken) implements InternalCommand {
+        public SignInUser {
+            Objects.requireNonNull(user);
+            Objects.requireNonNull(groups);
+            Objects.requireNonNull(refreshToken);
+        }
+    }
+
+    /** Creates a single-use token for a peer or device that the acting user will own. */
+    record EnrollNode(TokenId token, NodeRole role) implements InternalCommand {
+        public EnrollNode {
+            Objects.requireNonNull(token);
+            Objects.requireNonNull(role);
+        }
+    }
+
+    /** Restarts the lifetime of a node that the acting user owns. */
+    record RenewSignIn(NodeId node) implements InternalCommand {
+        public RenewSignIn {
+            Objects.requireNonNull(node);
+        }
+    }
+
+    /** Ends the access of a node whose owner's sign-in has expired. Rejected if it has been renewed. */
+    record ExpireSignIn(NodeId node) implements InternalCommand {
+        public ExpireSignIn {
+            Objects.requireNonNull(node);
+        }
+    }
+
+    /**
+     * Records that the identity provider's response about a user has changed.
+     *
+     * @param session the sign-in that was checked
+     * @param groups the user's groups; null if the provider has refused the refresh
+     */
+    record RecheckUser(
+            String user, Revision session, @Nullable SortedSet<String> groups) implements InternalCommand {
+        public RecheckUser {
+            Objects.requireNonNull(user);
+            Objects.requireNonNull(session);
+        }
+    }
+
+    /** The encrypted refresh token that replaces the previous one of a user's sign-in. */
+    record RefreshToken(String user, Revision session, Bytes token) {
+        public RefreshToken {
+            Objects.requireNonNull(user);
+            Objects.requireNonNull(session);
+            Objects.requireNonNull(token);
+        }
+    }
+
+    /** Stores the refresh tokens that the provider has rotated. Those of replaced sign-ins are ignored. */
+    record StoreRefreshTokens(List<RefreshToken> tokens) implements InternalCommand {
+        public StoreRefreshTokens {
+            tokens = List.copyOf(tokens);
+        }
+    }
+
+    /**
+     * Creates the single-use token of a workload whose JWT a manager has verified.
+     *
+     * @param token derived from the JWT, so that a replay finds the used token
+     * @param ruleVersion when the rule that the manager checked was stored
+     * @param expires when the JWT expires
+     */
+    record AdmitWorkload(TokenId token, String rule, Instant ruleVersion, String subject, Instant expires)
+            implements InternalCommand {
+        public AdmitWorkload {
+            Objects.requireNonNull(token);
+            Objects.requireNonNull(rule);
+            Objects.requireNonNull(ruleVersion);
+            Objects.requireNonNull(subject);
+            Objects.requireNonNull(expires);
+        }
+    }
+
+    /** Removes a temporary tag. Rejected unless it has expired. */
+    record ExpireTag(NodeId node, String tag) implements InternalCommand {
+        public ExpireTag {
+            Objects.requireNonNull(node);
+            Objects.requireNonNull(tag);
+        }
+    }
+
+    /** Records that an operator credential was used for a request that changed nothing. */
+    record RecordCredentialUse(OperatorId operator, Instant time) implements InternalCommand {
+        public RecordCredentialUse {
+            Objects.requireNonNull(operator);
+            Objects.requireNonNull(time);
         }
     }
 }

@@ -1,0 +1,26 @@
+package io.wgfabric.api.security;
+
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The origin and last use of something that grants access, such as a join token or an operator credential. Immutable.
+ *
+ * @param creator the ID of the actor that created it, as in the audit log
+ * @param creatorName the name that the actor had at that time
+ * @param user the ID of the user who created it, directly or through a credential; absent if no user did
+ * @param created when it was created
+ * @param description the creator's note on its purpose; absent if there is none
+ * @param lastUsed when it was last used; absent if it never was
+ */
+public record Provenance(
+        String creator,
+        String creatorName,
+        @Nullable String user,
+        Instant created,
+        @Nullable String description,
+        @Nullable Instant lastUsed) {
+    public Provenance withLastUsed(Instant time) {
+        return new Provenance(creator, creatorName, user, created, description, time);
+    }
+}

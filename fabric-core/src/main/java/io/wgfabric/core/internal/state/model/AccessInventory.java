@@ -1,0 +1,131 @@
+package io.wgfabric.core.internal.state.model;
+
+import io.wgfabric.api.internal.state.JoinRule.StoredJoinRule;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.Operator;
+import io.wgfabric.api.internal.state.Token;
+import io.wgfabric.api.node.NodeOwner;
+import io.wgfabric.api.node.TagGrant;
+import io.wgfabric.api.security.AccessItem;
+import io.wgfabric.api.security.AccessItem.Action;
+import io.wgfabric.api.security.AccessItem.Kind;
+import io.wgfabric.api.security.Provenance;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lists all that grants access and belongs to one user or operator credential, or was created by it. The state machine removes a user
+ * by this list, so the plan that an operator sees is what happens. Scans the whole state.
+ */
+public final class AccessInventory {
+    private final FabricState state;
+    private final String principal;
+    private final boolean keepInfrastructure;
+    private final List<AccessItem> items = new ArrayList<>();
+
+    private AccessInventory(FabricState state, String principal, boolean keepInfrastructure) {
+        this.state = state;
+        this.principal = principal;
+        this.keepInfrastructure = keepInfrastructure;
+    }
+
+    /**
+     * @param principal the ID of a user or an operator credential
+     * @param keepInfrastructure whether a removal would keep the join rules, and the nodes that the principal does not own
+     */
+    public static List<AccessItem> of(FabricState state, String principal, boolean keepInfrastructure, Instant now) {
+        var inventory = new AccessInventory(state, principal, keepInfrastructure);
+        state.nodes().values().forEach(inventory::addNode);
+        state.tokens().values().stream().filter(token -> token.isUsableAt(now)).forEach(inventory::addToken);
+        inventory.addCredentials();
+        state.access().joinRules().forEach(inventory::addRule);
+        state.access().tagGrants().forEach(inventory::addGrant);
+        return List.copyOf(inventory.items);
+    }
+
+    private boolean hasCreated(@Nullable Provenance provenance) {
+        return provenance != null && (principal.equals(provenance.user()) || principal.equals(provenance.creator()));
+    }
+
+    private void addNode(Node node) {
+        Token token = node.token() == null ? null : state.tokens().get(node.token());
+        boolean owned = node.isOwnedBy(principal);
+        if (owned || hasCreated(token == null ? node.enrollment().provenance() : token.provenance())) {
+            // Quarantining managers could cost the cluster its quorum.
+            Action ifAdmitted = keepInfrastructure || node.isManager() ? Action.KEEP : Action.QUARANTINE;
+            Instant expires =
+                    Optional.ofNullable(node.owner()).map(NodeOwner::expires).orElse(node.expires());
+            items.add(new AccessItem(
+                    Kind.NODE,
+                    node.id().text(),
+                    node.name().text(),
+                    owned,
+                    null,
+                    expires,
+                    owned ? Action.REMOVE : ifAdmitted));
+        }
+    }
+
+    private void addToken(Token token) {
+        boolean owned = principal.equals(token.owner());
+        if (owned || hasCreated(token.provenance())) {
+            String id = token.id().text();
+            items.add(new AccessItem(
+                    Kind.TOKEN, id, id, owned, token.provenance().description(), token.expires(), Action.REMOVE));
+        }
+    }
+
+    private void addCredentials() {
+        Predicate<Operator> isAffected =
+                operator -> principal.equals(operator.owner()) || hasCreated(operator.provenance());
+        List<Operator> admins = state.operators().values().stream()
+                .filter(Operator::isPermanentAdmin)
+                .toList();
+        Optional<Operator> lastAdmin = admins.stream().allMatch(isAffected)
+                ? admins.stream().min(Comparator.comparing(admin -> principal.equals(admin.owner())))
+                : Optional.empty();
+        state.operators().values().stream()
+                .filter(isAffected)
+                .forEach(operator -> items.add(new AccessItem(
+                        Kind.CREDENTIAL,
+                        operator.id().text(),
+                        operator.name(),
+                        principal.equals(operator.owner()),
+                        Objects.requireNonNull(operator.provenance()).description(),
+                        operator.expires(),
+                        lastAdmin.equals(Optional.of(operator)) ? Action.KEEP : Action.REMOVE)));
+    }
+
+    private void addRule(StoredJoinRule stored) {
+        if (hasCreated(stored.provenance())) {
+            String name = stored.rule().name();
+            items.add(new AccessItem(
+                    Kind.JOIN_RULE,
+                    name,
+                    name,
+                    false,
+                    stored.rule().issuer(),
+                    null,
+                    keepInfrastructure ? Action.KEEP : Action.REMOVE));
+        }
+    }
+
+    private void addGrant(TagGrant grant) {
+        if (hasCreated(grant.provenance())) {
+            items.add(new AccessItem(
+                    Kind.TAG,
+                    grant.node().text(),
+                    grant.tag(),
+                    false,
+                    grant.provenance().description(),
+                    grant.expires(),
+                    Action.REMOVE));
+        }
+    }
+}
