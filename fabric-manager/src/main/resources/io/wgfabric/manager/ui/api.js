@@ -45,20 +45,25 @@ export async function get(path) {
   return JSON.parse(text);
 }
 
-/** Sends a write request with a new idempotency key. With an entity tag, it fails if the object has changed. */
-export async function mutate(method, path, body, etag) {
-  const response = await send(method, path, { "Idempotency-Key": crypto.randomUUID(), ...(etag && { "If-Match": `"${etag}"` }) }, body);
+async function exchange(method, path, headers, body) {
+  const response = await send(method, path, { "Idempotency-Key": crypto.randomUUID(), ...headers }, body);
   return response.status === 204 ? null : response.json();
 }
+
+/** Sends a write request with a new idempotency key. With an entity tag, it fails if the object has changed. */
+export const mutate = (method, path, body, etag) => exchange(method, path, etag && { "If-Match": `"${etag}"` }, body);
+
+/** Sends a request with a bearer credential in place of the session. */
+export const sendAs = (credential, method, path, body) => exchange(method, path, { Authorization: `Bearer ${credential}` }, body);
 
 export const signIn = async (credential) =>
   (await send("POST", "/v1/session", { Authorization: `Bearer ${credential}` })).json();
 
-/** Exchanges the parameters of a sign-in link, or of the identity provider's redirect, for a session. */
-export async function redeem(params) {
+/** Exchanges the parameters of a sign-in link, or of the identity provider's redirect, for a session or a credential. */
+export async function redeem(params, path = "/v1/sign-in") {
   const { code = "", state, iss, error, error_description: description } = Object.fromEntries(params);
   const body = { code, state, iss, error: error && description ? `${error} (${description})` : error };
-  return (await send("POST", "/v1/sign-in", {}, body)).json();
+  return (await send("POST", path, {}, body)).json();
 }
 
 export const getBlob = async (path) => (await send("GET", path, {})).blob();

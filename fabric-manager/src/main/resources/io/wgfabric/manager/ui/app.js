@@ -1,7 +1,9 @@
 // Application shell: session handling, routing and polling.
+import { isAccountFragment, mountAccount } from "./account.js";
 import { get, receivedBytes, redeem, signOut } from "./api.js";
 import { notify } from "./dialog.js";
 import { button, el, formatAge, fragment, icon, link, refreshRelativeTimes, relativeTime, render } from "./dom.js";
+import { takeReturnFragment } from "./provider.js";
 import { renderSignIn } from "./signin.js";
 import { resetPagination } from "./table.js";
 import * as issues from "./issues.js";
@@ -49,6 +51,7 @@ const alertBadge = document.getElementById("alarm");
 const userInfo = document.getElementById("who");
 
 let provider;
+let isAccountPage = false;
 let session = null;
 let activeView = null;
 let timer;
@@ -79,7 +82,7 @@ const setMenuOpen = (open) => menuButton.setAttribute("aria-expanded", open);
 
 function onSignedIn(newSession) {
   session = newSession;
-  userInfo.replaceChildren(`${session.name} (${session.role})`, button("Sign out", "sign-out", handleSignOut));
+  render(userInfo, `${session.name} (${session.role})`, provider?.joinCommand && link("My devices", "account"), button("Sign out", "sign-out", handleSignOut));
   drafts = drafts.user === session.name ? drafts : { user: session.name };
   nav.replaceChildren(...NAVIGATION.map(navigationGroup));
   nav.hidden = menuButton.hidden = false;
@@ -195,10 +198,13 @@ async function refresh(force) {
 }
 
 addEventListener("hashchange", () => {
-  if (location.hash.startsWith("#code=")) {
-    // A sign-in link that is opened in this tab changes only the fragment.
+  if (location.hash === "#main") {
+    return;
+  }
+  if (location.hash.startsWith("#code=") || isAccountFragment(location.hash) || isAccountPage) {
+    // A link that is opened in this tab changes only the fragment, but these links need a different sign-in.
     location.reload();
-  } else if (session !== null && location.hash !== "#main") {
+  } else if (session !== null) {
     route();
     main.focus();
     scrollTo(0, 0);
@@ -211,8 +217,14 @@ setInterval(refreshRelativeTimes, 1_000);
 async function init() {
   // Sign-in and join links carry their secret in the fragment; the identity provider uses the query string.
   const params = new URLSearchParams(location.search === "" ? location.hash.slice(1) : location.search);
-  if (["join", "code", "error"].some((name) => params.has(name))) {
-    history.replaceState(null, "", location.pathname);
+  const isSignInResponse = params.has("code") || params.has("error");
+  if (isSignInResponse || params.has("join")) {
+    history.replaceState(null, "", location.pathname + takeReturnFragment(params));
+  }
+  isAccountPage = isAccountFragment(location.hash);
+  if (isAccountPage) {
+    await mountAccount(isSignInResponse ? params : null);
+    return;
   }
   if (params.has("join")) {
     devices.mountJoinPage(main, params.get("join"));
@@ -221,7 +233,7 @@ async function init() {
   try {
     const signInOptions = await get("/v1/sign-in");
     provider = signInOptions.provider;
-    const newSession = params.has("code") || params.has("error") ? await redeem(params) : signInOptions.session;
+    const newSession = isSignInResponse ? await redeem(params) : signInOptions.session;
     if (newSession) {
       onSignedIn(newSession);
     } else {

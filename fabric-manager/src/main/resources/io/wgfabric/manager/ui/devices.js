@@ -25,7 +25,7 @@ function showConfig(container, created) {
 }
 
 /** Creates the form for adding a device. send is called with the requested device and all form values. */
-function addDeviceForm(fields, send) {
+export function addDeviceForm(fields, send) {
   const result = el("div", { "aria-live": "polite" });
   const allFields = [field("Name", input("name", { required: true, maxlength: "63", placeholder: "phone-1" })), ...fields, checkbox("exit", "Route all traffic through the tunnel")];
   return el("section", { class: "card" }, form("Add device", allFields, async (values) => {

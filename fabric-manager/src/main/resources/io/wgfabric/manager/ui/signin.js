@@ -1,6 +1,7 @@
 // Sign-in page. Exchanges an operator credential for a session; the credential is never stored or displayed.
-import { get, signIn } from "./api.js";
-import { button, el, field, mono } from "./dom.js";
+import { signIn } from "./api.js";
+import { button, el, field, link, mono } from "./dom.js";
+import { redirectToProvider } from "./provider.js";
 
 const MAX_FILE_BYTES = 64 * 1024;
 
@@ -20,9 +21,7 @@ async function readCredential(file) {
 }
 
 function providerSignIn(provider, errorMessage) {
-  const redirect = () => get("/v1/sign-in?begin=browser").then(
-    (response) => location.assign(response.authorizationUrl),
-    (error) => { errorMessage.textContent = error.message; });
+  const redirect = () => redirectToProvider().catch((error) => { errorMessage.textContent = error.message; });
   return el("div", { class: "provider" },
     button(`Sign in with ${new URL(provider.issuer).hostname}`, "provider", redirect, "main"),
     el("details", {}, el("summary", {}, "Sign in from the CLI"), el("code", { class: "joinline mono" }, provider.loginCommand)));
@@ -61,6 +60,7 @@ export function renderSignIn(container, reason, provider, onSignedIn) {
   });
   container.replaceChildren(el("section", { class: "card signin" },
     el("h1", {}, "Sign in"),
+    provider?.joinCommand && el("p", {}, "This page is for operators. To connect your own laptop or phone, go to ", link("My devices", "account"), "."),
     provider && providerSignIn(provider, errorMessage),
     el("p", { class: "soft" }, "Use an operator credential file. The first manager has one in its data directory. On a phone, scan the QR code printed by ",
       mono("fabric operator login"), "."),

@@ -43,6 +43,8 @@ final class WebUiAssets {
             "node.js",
             "policy.js",
             "signin.js",
+            "provider.js",
+            "account.js",
             "overview.js",
             "nodes.js",
             "devices.js",

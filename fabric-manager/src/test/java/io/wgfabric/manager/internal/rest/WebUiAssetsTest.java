@@ -115,10 +115,12 @@ class WebUiAssetsTest {
     @Test
     void filesUseNoUnsafeDomOrStorageApis() throws Exception {
         Pattern forbidden = Pattern.compile(
-                "innerHTML|outerHTML|insertAdjacent|document\\.write|eval\\(|Function\\(|localStorage|sessionStorage"
+                "innerHTML|outerHTML|insertAdjacent|document\\.write|eval\\(|Function\\(|localStorage"
                         + "|document\\.cookie|\\son[a-z]+=|style=");
         for (String name : WebUiAssets.FILE_NAMES) {
-            assertFalse(forbidden.matcher(get(path(name)).body()).find(), name);
+            String content = get(path(name)).body();
+            assertFalse(forbidden.matcher(content).find(), name);
+            assertEquals(name.equals("provider.js"), content.contains("sessionStorage"), name);
         }
     }
 

@@ -1,0 +1,147 @@
+// The pages on which users approve, renew and remove their own nodes. They need no role, and the credential stays in memory.
+import { get, mutate, redeem, sendAs } from "./api.js";
+import { copy } from "./clipboard.js";
+import { addDeviceForm } from "./devices.js";
+import { confirmDialog, notify, runAction } from "./dialog.js";
+import { button, count, el, mono, properties, relativeTime, render, status, twoLines } from "./dom.js";
+import { redirectToProvider } from "./provider.js";
+import { table } from "./table.js";
+
+const POLL_INTERVAL_MILLIS = 3_000;
+
+const main = document.getElementById("main");
+const userInfo = document.getElementById("who");
+
+let provider;
+let credential = null;
+let approvalRequest = null;
+let timer;
+
+export const isAccountFragment = (hash) => hash === "#account" || hash.startsWith("#approve=");
+
+function showPage(title, className, ...content) {
+  clearInterval(timer);
+  document.title = `${title} – WireGuard Fabric`;
+  render(main, el("section", { class: `stack ${className}` }, el("h1", {}, title), ...content));
+  main.focus();
+}
+
+/** Sends a request as the user, and returns to the sign-in button once the credential has expired. */
+async function call(method, path, body) {
+  try {
+    return await sendAs(credential, method, `/v1/account${path}`, body);
+  } catch (error) {
+    if (error.status === 401) {
+      showSignIn(error.message);
+    }
+    throw error;
+  }
+}
+
+function showSignIn(reason) {
+  credential = null;
+  userInfo.replaceChildren();
+  const [title, purpose, returnTo] = approvalRequest
+    ? ["Approve a device", "see which device is asking for access", `#approve=${approvalRequest}`]
+    : ["My devices", "add, renew and remove your devices", "#account"];
+  showPage(title, "card signin",
+    provider && el("p", { class: "soft" }, `Use your account at ${new URL(provider.issuer).hostname} to ${purpose}.`),
+    el("p", { role: "alert", class: "rejected" }, reason),
+    provider && button("Sign in", "sign-in", () => redirectToProvider(returnTo).catch((error) => showSignIn(error.message)), "main"));
+}
+
+async function showApproval(user) {
+  const node = await call("POST", "/approvals/preview", { request: approvalRequest });
+  const errorMessage = el("p", { role: "alert", class: "rejected" });
+  const approve = () => call("POST", "/approvals", { request: approvalRequest }).then(
+    () => showDevices(`${node.name} is approved. You can return to its terminal.`),
+    (error) => { errorMessage.textContent = error.message; });
+  showPage("Approve a device", "card signin",
+    el("p", { class: "notice mild" }, "Approve only a sign-in that you started yourself, and only if your terminal shows the same code. ",
+      "If someone sent you this link, cancel: their device would get your access."),
+    properties(node.renewal ? "Renew this device" : "Add this device", [
+      ["Name", node.name],
+      ["Operating system", node.os],
+      ["Source address", mono(node.remoteAddress)],
+      ["Owner", user.name],
+      ["Confirmation code", el("strong", { class: "mono confirmation" }, node.confirmationCode)],
+    ]),
+    errorMessage,
+    el("div", { class: "row" }, button("Cancel", "cancel", () => showDevices()), button("Approve", "approve", approve, "main")));
+}
+
+function deviceActions(node, refresh) {
+  const change = (method, suffix, outcome) => runAction(() => call(method, `/nodes/${node.id}${suffix}`).then(refresh), `${node.name} ${outcome}`);
+  const remove = async () =>
+    await confirmDialog(`Remove ${node.name}?`, "The device will lose its access. To use it again, you will have to add it again.", "Remove", [], true)
+    && change("DELETE", "", "removed");
+  return el("span", { class: "buttons", role: "group", "aria-label": `Actions for ${node.name}` },
+    button("Renew", `${node.id} renew`, () => change("POST", "/renew", "renewed")), button("Remove", `${node.id} remove`, remove, "danger"));
+}
+
+function phoneCard() {
+  // A rejected name does not use up the token, so the next attempt reuses it.
+  let token;
+  const enroll = async (device) => {
+    token ??= (await call("POST", "/device-tokens")).token;
+    const created = await mutate("POST", "/v1/devices/join", { token, device });
+    token = undefined;
+    return created;
+  };
+  const content = el("div", {}, button("Add a phone", "phone", () => {
+    content.replaceChildren(addDeviceForm([], enroll));
+    content.querySelector("input").focus();
+  }, "main"));
+  return el("section", { class: "card stack" }, el("h2", {}, "Phones and tablets"),
+    el("p", { class: "soft" }, "Install the WireGuard app, and import the configuration that you create here."), content);
+}
+
+const computerCard = () => el("section", { class: "card stack" }, el("h2", {}, "Computers"),
+  el("p", { class: "soft" }, "Run this command as root on the computer, and open the link that it prints."),
+  el("div", {}, el("code", { class: "joinline mono" }, provider.joinCommand), button("Copy", "copy", () => copy(provider.joinCommand))));
+
+function showDevices(confirmation) {
+  approvalRequest = null;
+  history.replaceState(null, "", "#account");
+  const rows = el("div", { class: "stack" });
+  let lastFingerprint = "";
+  const draw = (account) => {
+    const fingerprint = JSON.stringify(account);
+    if (fingerprint === lastFingerprint) {
+      return;
+    }
+    lastFingerprint = fingerprint;
+    render(rows,
+      account.user.cause && el("p", { class: "notice grave" }, `Your devices have no access: ${account.user.cause}`),
+      table(`${account.nodes.length} of at most ${count(account.maxNodes, "device")}`, ["Name", "Status", "Address", "Added", "Expires", "Actions"],
+        account.nodes.map((node) => [twoLines(node.name, node.os), status(node.status), mono(node.addresses[0]),
+          relativeTime(node.joined), relativeTime(node.expires), deviceActions(node, draw)]),
+        "You have no devices yet.", { sortable: false }));
+  };
+  const poll = () => call("GET", "").then(draw, (error) => notify(error.message, true));
+  showPage("My devices", "account", confirmation && el("p", { class: "notice good", role: "status" }, confirmation), rows, phoneCard(), computerCard());
+  timer = setInterval(() => document.hidden || poll(), POLL_INTERVAL_MILLIS);
+  poll();
+}
+
+/** Mounts the page that the URL fragment names. response holds the parameters of the provider's redirect, or is null. */
+export async function mountAccount(response) {
+  approvalRequest = new URLSearchParams(location.hash.slice(1)).get("approve");
+  try {
+    const options = await get("/v1/sign-in");
+    if (!options.provider?.joinCommand) {
+      throw new Error("Users cannot add their own devices to this cluster. Ask an admin for a join token.");
+    }
+    provider = options.provider;
+    if (response === null) {
+      showSignIn("");
+      return;
+    }
+    ({ credential } = await redeem(response, "/v1/account/sign-in"));
+    const { user } = await call("GET", "");
+    userInfo.replaceChildren(user.name, button("Sign out", "sign-out", () => showSignIn("")));
+    await (approvalRequest ? showApproval(user) : showDevices());
+  } catch (error) {
+    showSignIn(error.message);
+  }
+}
