@@ -31,7 +31,7 @@ public interface UserDirectory {
     /**
      * Removes a user in one atomic step. The user's nodes are removed. Tokens, credentials, join rules and temporary tags that
      * the user owns or has created are revoked. Other nodes that the user has admitted are quarantined. The user can own nothing
-     * until {@link #restore}. Managers and the last admin credential stay.
+     * until {@link #restore}. Managers stay.
      *
      * @param keepInfrastructure whether to keep the join rules, and the nodes that the user has admitted but does not own
      */

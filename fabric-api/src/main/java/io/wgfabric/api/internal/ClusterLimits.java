@@ -104,7 +104,7 @@ public final class ClusterLimits {
     /** The longest configurable expiry period for an agentless WireGuard client, such as a phone. */
     public static final Duration MAX_DEVICE_TTL = Duration.ofDays(3660);
 
-    /** The maximum number of users, including removed ones. At the limit, the one that was removed first is deleted. */
+    /** The maximum number of users, including removed ones. At the limit, removed local users are deleted. */
     public static final int MAX_USERS = 20_000;
 
     /** The maximum length of a user's name, in characters. */
@@ -124,6 +124,12 @@ public final class ClusterLimits {
 
     /** The maximum number of JWTs per join rule that have a node or have not expired. They are tracked to refuse a replay. */
     public static final int MAX_JWTS_PER_RULE = 10_000;
+
+    /** The maximum number of those JWTs that have the same subject and have not admitted a node. */
+    public static final int MAX_UNUSED_JWTS_PER_SUBJECT = 1_000;
+
+    /** The maximum number of users in a chain of operator credentials that have created each other. */
+    public static final int MAX_CREDENTIAL_CHAIN = 16;
 
     /** The longest lifetime of a temporary tag, of an operator credential that expires, and of a user's node. */
     public static final Duration MAX_GRANT_DURATION = Duration.ofDays(366);

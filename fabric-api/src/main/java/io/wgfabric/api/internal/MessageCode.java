@@ -73,6 +73,9 @@ public enum MessageCode {
     JOIN_RULES_SET("join rules %s"),
     JOIN_RULE_CHANGED("join rule %s has changed; try again"),
     JOIN_RULE_LIMIT_REACHED("join rule %s has reached its limit of %s JWTs in use; give the JWTs a shorter lifetime"),
+    JWT_SUBJECT_LIMIT_REACHED("this subject has presented %s JWTs without joining; try again when they have expired"),
+    CREDENTIAL_CHAIN_TOO_LONG(
+            "this credential descends from too many users to create another; run the command on a manager"),
     JWT_LIFETIME_INVALID("the JWT has expired, or is valid for more than %s days; get a new one from the platform"),
     JWT_REPLAYED("this JWT has already been used, and each admits only one node; get a new one from the platform"),
     JWT_ACCEPTED("join rule %s accepted the subject %s, with tags %s"),

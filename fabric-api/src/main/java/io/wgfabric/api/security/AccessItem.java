@@ -43,7 +43,7 @@ public record AccessItem(
         REMOVE,
         /** The node is quarantined, so that an operator can inspect and release it. */
         QUARANTINE,
-        /** The item stays, because it is a manager or the last admin credential, or because the caller asked for that. */
+        /** The item stays, because it is a manager, or because the caller asked for that. */
         KEEP
     }
 }

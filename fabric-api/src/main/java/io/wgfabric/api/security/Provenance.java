@@ -1,6 +1,7 @@
 package io.wgfabric.api.security;
 
 import java.time.Instant;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -8,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param creator the ID of the actor that created it, as in the audit log
  * @param creatorName the name that the actor had at that time
- * @param user the ID of the user who created it, directly or through a credential; absent if no user did
+ * @param users the IDs of the users who may have created it: directly, or by holding or creating a credential that did
  * @param created when it was created
  * @param description the creator's note on its purpose; absent if there is none
  * @param lastUsed when it was last used; absent if it never was
@@ -16,11 +17,15 @@ import org.jspecify.annotations.Nullable;
 public record Provenance(
         String creator,
         String creatorName,
-        @Nullable String user,
+        List<String> users,
         Instant created,
         @Nullable String description,
         @Nullable Instant lastUsed) {
+    public Provenance {
+        users = List.copyOf(users);
+    }
+
     public Provenance withLastUsed(Instant time) {
-        return new Provenance(creator, creatorName, user, created, description, time);
+        return new Provenance(creator, creatorName, users, created, description, time);
     }
 }

@@ -50,7 +50,7 @@ public record Operator(
         return expires == null || now.isBefore(expires);
     }
 
-    /** Returns whether this is an admin credential that does not expire. A cluster always keeps one. */
+    /** Returns whether this is an admin credential that does not expire. The last one cannot be revoked by itself. */
     public boolean isPermanentAdmin() {
         return role == OperatorRole.ADMIN && expires == null;
     }

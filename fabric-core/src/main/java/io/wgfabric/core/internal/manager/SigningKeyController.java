@@ -1,6 +1,7 @@
 package io.wgfabric.core.internal.manager;
 
 import io.wgfabric.api.TokenInfo;
+import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.SigningKeyVersions;
@@ -76,6 +77,9 @@ final class SigningKeyController {
     private boolean hasNoUsableToken(FabricStateView view, Instant createdUntil) {
         Instant now = clock.instant();
         return view.tokens().stream()
+                // An exchanged token is used at once, or not at all.
+                .filter(token -> !token.isExchanged()
+                        || token.created().plus(ClusterLimits.ENROLLMENT_TTL).isAfter(now))
                 .filter(token -> !token.created().isAfter(createdUntil))
                 .map(token -> token.stateAt(now))
                 .noneMatch(state -> state == TokenInfo.State.VALID || state == TokenInfo.State.NOT_YET_VALID);

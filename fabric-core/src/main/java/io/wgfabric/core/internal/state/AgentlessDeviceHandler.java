@@ -250,7 +250,7 @@ public final class AgentlessDeviceHandler {
                         null,
                         device.ttl(),
                         owner,
-                        token == null ? UserHandler.registerCreator(tx, null) : null),
+                        token == null ? UserHandler.provenanceOfActor(tx, null) : null),
                 JoinHandler.initialStatus(tx, token, name),
                 new Node.KeyState(keys, null, null),
                 new Node.Connectivity(

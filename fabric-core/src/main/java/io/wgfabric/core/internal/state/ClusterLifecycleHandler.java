@@ -39,7 +39,7 @@ final class ClusterLifecycleHandler {
         tx.secrets = TreePMap.from(command.secrets());
         tx.publicKeys = TreePMap.from(command.publicKeys());
         tx.operators = tx.operators.plus(
-                command.admin().id(), command.admin().withProvenance(UserHandler.registerCreator(tx, null)));
+                command.admin().id(), command.admin().withProvenance(UserHandler.provenanceOfActor(tx, null)));
         tx.addresses = AddressAllocator.of(command.pools());
         tx.events.add(new Event.ClusterBootstrapped(command.cluster()));
         return accepted(command.cluster(), MessageCode.CLUSTER_CREATED, command.pools());

@@ -109,7 +109,7 @@ final class ClusterTimeResetHandler {
         return new Provenance(
                 provenance.creator(),
                 provenance.creatorName(),
-                provenance.user(),
+                provenance.users(),
                 Collections.min(List.of(provenance.created(), now)),
                 provenance.description(),
                 lastUsed != null && lastUsed.isAfter(now) ? now : lastUsed);

@@ -47,7 +47,7 @@ final class EnrollmentHandler {
             rules.add(previous.stream()
                     .filter(stored -> stored.rule().equals(rule))
                     .findFirst()
-                    .orElseGet(() -> new StoredJoinRule(rule, UserHandler.registerCreator(tx, null))));
+                    .orElseGet(() -> new StoredJoinRule(rule, UserHandler.provenanceOfActor(tx, null))));
         }
         // A token must not outlast the rule that justified it.
         previous.stream()
@@ -95,6 +95,13 @@ final class EnrollmentHandler {
         }
         JoinRule rule = stored.rule();
         deleteExpiredTokens(tx);
+        long unusedOfSubject = tokensOf(tx, creatorOf(rule))
+                .filter(token -> token.used() == 0
+                        && command.subject().equals(token.provenance().description()))
+                .count();
+        if (unusedOfSubject >= ClusterLimits.MAX_UNUSED_JWTS_PER_SUBJECT) {
+            return rejected(id, Reason.LIMIT_REACHED, MessageCode.JWT_SUBJECT_LIMIT_REACHED, unusedOfSubject);
+        }
         if (tokensOf(tx, creatorOf(rule)).count() >= ClusterLimits.MAX_JWTS_PER_RULE) {
             return rejected(
                     id,
@@ -108,7 +115,7 @@ final class EnrollmentHandler {
                 .map(each -> each.equals(stored) ? used : each)
                 .toList());
         var provenance = new Provenance(
-                creatorOf(rule), creatorOf(rule), stored.provenance().user(), tx.time, command.subject(), null);
+                creatorOf(rule), creatorOf(rule), stored.provenance().users(), tx.time, command.subject(), null);
         addToken(tx, id, NodeRole.PEER, command.expires(), rule.tags(), null, provenance);
         return accepted(id, MessageCode.JWT_ACCEPTED, rule.name(), command.subject(), rule.tags());
     }
@@ -137,7 +144,7 @@ final class EnrollmentHandler {
                     ClusterLimits.ENROLLMENT_TTL.toMinutes());
         }
         Instant expires = tx.time.plus(ClusterLimits.ENROLLMENT_TTL).truncatedTo(ChronoUnit.SECONDS);
-        addToken(tx, id, command.role(), expires, TreePSet.empty(), user, UserHandler.registerCreator(tx, null));
+        addToken(tx, id, command.role(), expires, TreePSet.empty(), user, UserHandler.provenanceOfActor(tx, null));
         return accepted(id, MessageCode.TOKEN_CREATED, command.role().text(), 1, expires, "");
     }
 

@@ -68,6 +68,7 @@ public final class FabricStateMachine {
             tx = new StateTransaction(state, tx.revision, time, envelope.actor());
         } else {
             OperatorCredentialHandler.recordUseByActor(tx);
+            UserHandler.registerActor(tx);
         }
         CommandOutcome outcome = rejection == null
                 ? new CommandOutcome.Accepted(tx.revision, tx.events)

@@ -280,7 +280,7 @@ final class NodeCommandHandler {
             return rejected(node.id(), Reason.NODE_WRONG_STATE, MessageCode.TAG_IS_PERMANENT, node.name(), tag);
         }
         var grant = new TagGrant(
-                node.id(), tag, tx.time.plus(command.duration()), UserHandler.registerCreator(tx, command.reason()));
+                node.id(), tag, tx.time.plus(command.duration()), UserHandler.provenanceOfActor(tx, command.reason()));
         setTags(tx, node, tags);
         tx.access = tx.access.minusGrants(node.id(), tag::equals).plusGrant(grant);
         return accepted(

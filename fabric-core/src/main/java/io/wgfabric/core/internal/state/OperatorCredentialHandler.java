@@ -13,6 +13,7 @@ import io.wgfabric.api.internal.state.OperatorId;
 import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.OperatorRole;
+import io.wgfabric.api.security.Provenance;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.Command.CreateOperator;
 import io.wgfabric.core.internal.command.Command.RevokeOperator;
@@ -53,6 +54,10 @@ final class OperatorCredentialHandler {
         if (error != null) {
             return rejected(operator.id(), Reason.INVALID, error);
         }
+        Provenance provenance = UserHandler.provenanceOfActor(tx, command.description());
+        if (provenance.users().size() >= ClusterLimits.MAX_CREDENTIAL_CHAIN) {
+            return rejected(operator.id(), Reason.LIMIT_REACHED, MessageCode.CREDENTIAL_CHAIN_TOO_LONG);
+        }
         CommandHandlerResult owner = command.owner() == null ? null : UserHandler.resolveOwner(tx, command.owner());
         if (owner != null && owner.isRejected()) {
             return owner;
@@ -67,7 +72,7 @@ final class OperatorCredentialHandler {
                         operator.tags(),
                         owner == null ? null : owner.subject(),
                         command.ttl() == null ? null : tx.time.plus(command.ttl()),
-                        UserHandler.registerCreator(tx, command.description())));
+                        provenance));
         tx.events.add(new Event.OperatorCreated(operator.id()));
         return acceptedFor(tx, Objects.requireNonNull(tx.operators.get(operator.id())));
     }

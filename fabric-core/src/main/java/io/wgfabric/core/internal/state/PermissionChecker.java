@@ -138,7 +138,12 @@ final class PermissionChecker {
             return token != null && isWithin.test(token.tags()) && !revoke.cascade();
         }
         Node node = subject instanceof NodeId id ? tx.nodes().get(id) : null;
-        if (node == null || node.isManager() || node.owner() != null || !isWithin.test(node.tags())) {
+        if (node == null
+                || node.isManager()
+                || node.owner() != null
+                || !isWithin.test(node.tags())
+                || node.tags().stream()
+                        .allMatch(tag -> tx.access.findGrant(node.id(), tag).isPresent())) {
             return false;
         }
         return command instanceof Command.RemoveNode

@@ -91,7 +91,7 @@ final class TokenHandler {
                         name,
                         owner == null ? null : owner.subject(),
                         Token.Origin.OPERATOR,
-                        UserHandler.registerCreator(tx, command.description())));
+                        UserHandler.provenanceOfActor(tx, command.description())));
         tx.events.add(new Event.TokenCreated(command.token()));
         Message detail = MessageCode.TOKEN_CREATED.with(
                 command.role().text(),

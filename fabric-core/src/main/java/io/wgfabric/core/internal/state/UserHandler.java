@@ -118,7 +118,7 @@ final class UserHandler {
 
     private static boolean evictRemovedUser(StateTransaction tx) {
         Optional<User> oldest = tx.access.users().values().stream()
-                .filter(user -> user.removed() != null)
+                .filter(user -> user.removed() != null && user.isLocal())
                 .min(Comparator.comparing(user -> Objects.requireNonNull(user.removed())));
         oldest.ifPresent(user -> tx.access = tx.access.minus(user));
         return oldest.isPresent();
@@ -222,24 +222,38 @@ final class UserHandler {
                 : rejected(user.id(), Reason.NOT_ALLOWED, MessageCode.USER_IS_REMOVED, user.name(), user.name());
     }
 
-    /** Describes the current actor as a creator. A signed-in operator becomes a user, so that an admin can remove them. */
-    static Provenance registerCreator(StateTransaction tx, @Nullable String description) {
+    /** Records a signed-in operator who has made a change as a user, so that an admin can remove them. */
+    static void registerActor(StateTransaction tx) {
+        if (tx.actor.user() != null) {
+            tx.access = tx.access.plus(findOrCreate(tx, tx.actor.user()));
+        }
+    }
+
+    /** Describes the current actor as a creator. */
+    static Provenance provenanceOfActor(StateTransaction tx, @Nullable String description) {
         Actor actor = tx.actor;
         Operator operator = OperatorCredentialHandler.ofActor(tx);
         if (operator != null) {
-            String user = operator.owner() != null
-                    ? operator.owner()
-                    : Objects.requireNonNull(operator.provenance()).user();
-            return new Provenance(actor.id(), operator.name(), user, tx.time, description, null);
+            // Its creator has seen the credential's secret, so naming another owner does not end the creator's part.
+            List<String> users = Stream.concat(
+                            Objects.requireNonNull(operator.provenance()).users().stream(),
+                            Stream.ofNullable(operator.owner()))
+                    .distinct()
+                    .toList();
+            return new Provenance(actor.id(), operator.name(), users, tx.time, description, null);
         }
         if (actor.user() != null) {
             User user = findOrCreate(tx, actor.user());
-            tx.access = tx.access.plus(user);
-            return new Provenance(actor.id(), user.name(), user.id(), tx.time, description, null);
+            return new Provenance(actor.id(), user.name(), List.of(user.id()), tx.time, description, null);
         }
         Node manager = NodeId.isValid(actor.id()) ? tx.nodes().get(new NodeId(actor.id())) : null;
         return new Provenance(
-                actor.id(), manager == null ? actor.id() : manager.name().text(), null, tx.time, description, null);
+                actor.id(),
+                manager == null ? actor.id() : manager.name().text(),
+                List.of(),
+                tx.time,
+                description,
+                null);
     }
 
     static CommandHandlerResult renewSignIn(StateTransaction tx, InternalCommand.RenewSignIn command) {

@@ -236,7 +236,7 @@ public final class GoldenSnapshotFixtures {
                 new NodeName("db-1"),
                 null,
                 Token.Origin.OPERATOR,
-                new Provenance("test", "test", null, Instant.EPOCH, null, null));
+                new Provenance("test", "test", List.of(), Instant.EPOCH, null, null));
         return ClusterStateFixtures.modify(baseState(), draft -> {
             draft.tokens = draft.tokens.plus(named.id(), named);
             for (Node node : draft.nodes().values()) {
@@ -346,7 +346,7 @@ public final class GoldenSnapshotFixtures {
                 null,
                 null,
                 Token.Origin.OPERATOR,
-                new Provenance("test", "test", null, Instant.EPOCH, null, null));
+                new Provenance("test", "test", List.of(), Instant.EPOCH, null, null));
         Token unlimited = unlimitedToken(5, false, false, null);
         return TreePMap.singleton(used.id(), used).plus(unlimited.id(), unlimited);
     }
@@ -372,7 +372,7 @@ public final class GoldenSnapshotFixtures {
                 null,
                 null,
                 Token.Origin.OPERATOR,
-                new Provenance("test", "test", null, Instant.EPOCH, null, null));
+                new Provenance("test", "test", List.of(), Instant.EPOCH, null, null));
     }
 
     private static AddressAllocator addresses(TreePMap<Address, NodeId> leases, List<Prefix> pools) {

@@ -12,11 +12,9 @@ import io.wgfabric.api.security.AccessItem.Kind;
 import io.wgfabric.api.security.Provenance;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,14 +41,14 @@ public final class AccessInventory {
         var inventory = new AccessInventory(state, principal, keepInfrastructure);
         state.nodes().values().forEach(inventory::addNode);
         state.tokens().values().stream().filter(token -> token.isUsableAt(now)).forEach(inventory::addToken);
-        inventory.addCredentials();
+        state.operators().values().forEach(inventory::addCredential);
         state.access().joinRules().forEach(inventory::addRule);
         state.access().tagGrants().forEach(inventory::addGrant);
         return List.copyOf(inventory.items);
     }
 
     private boolean hasCreated(@Nullable Provenance provenance) {
-        return provenance != null && (principal.equals(provenance.user()) || principal.equals(provenance.creator()));
+        return provenance != null && (provenance.users().contains(principal) || principal.equals(provenance.creator()));
     }
 
     private void addNode(Node node) {
@@ -81,25 +79,20 @@ public final class AccessInventory {
         }
     }
 
-    private void addCredentials() {
-        Predicate<Operator> isAffected =
-                operator -> principal.equals(operator.owner()) || hasCreated(operator.provenance());
-        List<Operator> admins = state.operators().values().stream()
-                .filter(Operator::isPermanentAdmin)
-                .toList();
-        Optional<Operator> lastAdmin = admins.stream().allMatch(isAffected)
-                ? admins.stream().min(Comparator.comparing(admin -> principal.equals(admin.owner())))
-                : Optional.empty();
-        state.operators().values().stream()
-                .filter(isAffected)
-                .forEach(operator -> items.add(new AccessItem(
-                        Kind.CREDENTIAL,
-                        operator.id().text(),
-                        operator.name(),
-                        principal.equals(operator.owner()),
-                        Objects.requireNonNull(operator.provenance()).description(),
-                        operator.expires(),
-                        lastAdmin.equals(Optional.of(operator)) ? Action.KEEP : Action.REMOVE)));
+    /** Even the last admin credential is removed, because a manager can create a new one. */
+    private void addCredential(Operator operator) {
+        boolean owned = principal.equals(operator.owner());
+        Provenance provenance = Objects.requireNonNull(operator.provenance());
+        if (owned || hasCreated(provenance)) {
+            items.add(new AccessItem(
+                    Kind.CREDENTIAL,
+                    operator.id().text(),
+                    operator.name(),
+                    owned,
+                    provenance.description(),
+                    operator.expires(),
+                    Action.REMOVE));
+        }
     }
 
     private void addRule(StoredJoinRule stored) {

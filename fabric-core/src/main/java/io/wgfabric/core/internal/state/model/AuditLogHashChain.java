@@ -109,7 +109,10 @@ public record AuditLogHashChain(TreePMap<Long, AuditEntry> entries, long count, 
         Actor.User user = entry.actor().user();
         if (user != null) {
             fields.addAll(List.of(
-                    user.issuer(), user.subject(), user.name(), user.role().text()));
+                    user.issuer(),
+                    user.subject(),
+                    user.name(),
+                    user.role() == null ? "" : user.role().text()));
         }
         List<byte[]> parts = new ArrayList<>();
         parts.add(previousHash.toArray());

@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 public final class UserRecheckController implements AutoCloseable {
     private static final System.Logger LOGGER = System.getLogger(UserRecheckController.class.getName());
 
-    /** The number of users that are checked at once, and whose new tokens are stored in one command. */
+    /** The number of users that are checked at once. */
     private static final int BATCH_SIZE = 16;
 
     /** The errors that concern the user, and not the client or the provider (RFC 6749 section 5.2). */
@@ -119,7 +119,6 @@ public final class UserRecheckController implements AutoCloseable {
                             .map(user -> CompletableFuture.runAsync(() -> recheck(party, user), requests))
                             .toArray(CompletableFuture<?>[]::new))
                     .join();
-            storeRotatedTokens();
         }
         if (failure != null) {
             LOGGER.log(
@@ -151,6 +150,7 @@ public final class UserRecheckController implements AutoCloseable {
             if (!next.equals(token)) {
                 unstored.add(new InternalCommand.RefreshToken(
                         user.id(), session.revision(), oidc.store().sealRefreshToken(user.id(), next)));
+                storeRotatedTokens();
             }
             return party.verifyRefresh(tokens, user.subject(), user.name()).storableGroups(party.provider());
         } catch (SignInRejectedException e) {
@@ -164,10 +164,12 @@ public final class UserRecheckController implements AutoCloseable {
         }
     }
 
-    private void storeRotatedTokens() {
-        if (!unstored.isEmpty()) {
-            submit(new InternalCommand.StoreRefreshTokens(List.copyOf(unstored)));
-            unstored.clear();
+    /** Tokens that arrive while a command is in flight share the next one. */
+    private synchronized void storeRotatedTokens() {
+        List<InternalCommand.RefreshToken> batch = List.copyOf(unstored);
+        if (!batch.isEmpty()) {
+            submit(new InternalCommand.StoreRefreshTokens(batch));
+            unstored.removeAll(batch);
         }
     }
 
