@@ -12,6 +12,7 @@ import io.wgfabric.cli.PeerCommand.LocalNodeOptions;
 import io.wgfabric.cli.logging.ConsoleLogging;
 import io.wgfabric.cli.support.FastArgParser;
 import io.wgfabric.cli.support.ManagerAddressOption;
+import io.wgfabric.cli.support.PeerDataDirectory;
 import io.wgfabric.cli.userspace.UserspaceDaemon;
 import io.wgfabric.cli.userspace.UserspaceOptions;
 import io.wgfabric.protocol.internal.node.JoinClient;
@@ -19,6 +20,7 @@ import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
 import io.wgfabric.protocol.internal.system.SchedulingDelay;
+import io.wgfabric.protocol.internal.system.UdpPortAvailabilityChecker;
 import io.wgfabric.protocol.internal.system.WireGuardPorts;
 import io.wgfabric.protocol.internal.wire.JoinResponse;
 import java.io.IOException;
@@ -64,12 +66,42 @@ abstract class AgentCommand implements Callable<Integer> {
         userspaceOptions.readOptions(parser);
     }
 
-    /** Runs a userspace node, and prints the message once it listens. */
-    int runUserspace(LocalNodeStore store, UserspaceDaemon daemon, List<String> managers, String message)
+    /** Returns whether this process joins again after the removal of the agent's node. */
+    boolean prepareRejoin(Agent agent) {
+        return false;
+    }
+
+    /** Runs a node that has joined before. Returns whether to join again. */
+    boolean resume(LocalNodeStore store) throws IOException, InterruptedException {
+        IdentityStore.Identity identity = store.identity();
+        if (identity.runsInUserspace()) {
+            try (var daemon = new UserspaceDaemon(store, userspaceOptions, null)) {
+                daemon.saveSettings();
+                return runUserspace(
+                        store,
+                        daemon,
+                        managerOption.addressStrings(),
+                        "Starting node " + identity.name() + " on a userspace network stack.");
+            }
+        }
+        userspaceOptions.requireUnused();
+        nodeOptions.println("Starting node " + identity.name() + " on " + identity.interfaceName() + ".");
+        return agentOptions.runAgent(
+                store, managerOption.addressStrings(), false, this::prepareRejoin, nodeOptions.out());
+    }
+
+    /** Runs a userspace node, and prints the message once it listens. Returns whether to join again. */
+    boolean runUserspace(LocalNodeStore store, UserspaceDaemon daemon, List<String> managers, String message)
             throws IOException, InterruptedException {
         Agent agent = daemon.start(managers, nodeOptions::println);
         return agentOptions.supervise(
-                store, agent, daemon.node().localApi(), daemon, () -> nodeOptions.println(message), nodeOptions.out());
+                store,
+                agent,
+                daemon.node().localApi(),
+                daemon,
+                () -> nodeOptions.println(message),
+                this::prepareRejoin,
+                nodeOptions.out());
     }
 
     /** Parses the arguments after {@code fabric peer}. Needs at least one. Empty if only picocli can parse them. */
@@ -109,20 +141,16 @@ abstract class AgentCommand implements Callable<Integer> {
                 "  fabric peer join --token TOKEN",
                 "  fabric peer join --token TOKEN --name web-1 --interface wg7",
                 "  fabric peer join --token TOKEN --userspace --socks5 1080 --expose 80=8080",
+                "  fabric peer join --manager HOST --pin PIN --login",
+                "  fabric peer join --manager HOST --pin PIN --id-token-file /run/jwt/token",
             })
     static final class JoinCommand extends AgentCommand {
         private static final String DEFAULT_INTERFACE = "wgf0";
         private static final String USERSPACE_HINT =
                 "; or join with --userspace, which needs no privileges or interface";
 
-        @Option(
-                names = "--token",
-                required = true,
-                paramLabel = "TOKEN",
-                defaultValue = "${env:FABRIC_TOKEN}",
-                description = "Join token from 'fabric token create --role peer'. Set FABRIC_TOKEN"
-                        + " instead to keep the token out of the process list.")
-        private String token = "";
+        @Mixin
+        private JoinCredentialOptions credential = new JoinCredentialOptions();
 
         @Option(names = "--name", paramLabel = "NAME", description = "Node name, e.g. web-1. Default: the hostname.")
         private @Nullable String name;
@@ -160,7 +188,7 @@ abstract class AgentCommand implements Callable<Integer> {
         @Override
         void readOptions(FastArgParser parser) {
             super.readOptions(parser);
-            token = parser.consume("--token", "FABRIC_TOKEN").orElseThrow(IllegalArgumentException::new);
+            credential.readOptions(parser);
             name = parser.consume("--name").orElse(null);
             interfaceName = parser.consume("--interface").orElse(interfaceName);
             advertise = parser.consume("--advertise").orElse(null);
@@ -174,23 +202,41 @@ abstract class AgentCommand implements Callable<Integer> {
             logOptions.apply();
             SchedulingDelay.PROCESS.sampleThread();
             NodeName nodeName = new NodeName(name == null ? DefaultNodeName.toNodeName("peer") : name);
-            return userspaceOptions.isEnabled() ? joinInUserspace(nodeName) : joinWithInterface(nodeName);
+            credential.validate(managerOption.addressStrings());
+            boolean joins = true;
+            if (credential.canResume(nodeOptions.store())) {
+                joins = !setupOnly.isEnabled() && resume(nodeOptions.store());
+            }
+            while (joins) {
+                joins = userspaceOptions.isEnabled() ? joinInUserspace(nodeName) : joinWithInterface(nodeName);
+            }
+            return 0;
         }
 
-        private int joinInUserspace(NodeName nodeName) throws IOException, InterruptedException {
+        @Override
+        boolean prepareRejoin(Agent agent) {
+            return credential.prepareRejoin(agent);
+        }
+
+        private boolean joinInUserspace(NodeName nodeName) throws IOException, InterruptedException {
             if (!interfaceName.equals(DEFAULT_INTERFACE)) {
                 throw new IllegalArgumentException("a userspace peer has no interface; omit --interface");
             }
             LocalNodeStore store = nodeOptions.newUserspaceStore();
             var ports = wireguardPort == null && sparePort == null ? null : WireGuardPorts.of(wireguardPort, sparePort);
             try (var daemon = new UserspaceDaemon(store, userspaceOptions, ports)) {
-                JoinResponse response = daemon.node()
-                        .join(token, nodeName, advertise, managerOption.addressStrings(), nodeOptions::progress);
+                JoinClient.requireUnusedDirectory(store, NodeRole.PEER);
+                List<String> managers = managerOption.addressStrings();
+                JoinResponse response = credential.join(
+                        nodeName,
+                        managers,
+                        nodeOptions,
+                        token -> daemon.node().join(token, nodeName, advertise, managers, nodeOptions::progress));
                 daemon.saveSettings();
                 String message = joinMessage(response, "in userspace").stripTrailing();
                 if (setupOnly.isEnabled()) {
                     nodeOptions.println(message);
-                    return 0;
+                    return false;
                 }
                 if (response.node().ephemeral()) {
                     daemon.node().leaveOnClose();
@@ -199,7 +245,7 @@ abstract class AgentCommand implements Callable<Integer> {
             }
         }
 
-        private int joinWithInterface(NodeName nodeName) throws IOException, InterruptedException {
+        private boolean joinWithInterface(NodeName nodeName) throws IOException, InterruptedException {
             userspaceOptions.requireUnused();
             if (!System.getProperty("os.name").equals("Linux")) {
                 throw new IOException("a WireGuard interface requires Linux; join with --userspace instead");
@@ -207,19 +253,29 @@ abstract class AgentCommand implements Callable<Integer> {
             LocalNodeStore store = nodeOptions.store();
             var ports = WireGuardPorts.choose(wireguardPort, sparePort, interfaceName, nodeOptions::progress);
             List<String> managers = managerOption.addressStrings();
-            var options = new JoinClient.JoinOptions(
-                    token,
-                    NodeRole.PEER,
-                    nodeName,
-                    interfaceName,
-                    ports.main(),
-                    ports.spare(),
-                    advertise,
-                    null,
-                    managers);
+            var host = new HostAgentLauncher();
             JoinResponse response;
             try {
-                response = JoinClient.join(store, options, new HostAgentLauncher(), nodeOptions::progress);
+                if (!credential.hasToken()) {
+                    // The join checks this too, but only after a user has signed in.
+                    JoinClient.requireUnusedDirectory(store, NodeRole.PEER);
+                    host.requireUsable(interfaceName, List.of());
+                    UdpPortAvailabilityChecker.requireFreeWireGuard(ports.main(), ports.spare());
+                    PeerDataDirectory.requireWritable(store.directory());
+                }
+                response = credential.join(nodeName, managers, nodeOptions, token -> {
+                    var options = new JoinClient.JoinOptions(
+                            token,
+                            NodeRole.PEER,
+                            nodeName,
+                            interfaceName,
+                            ports.main(),
+                            ports.spare(),
+                            advertise,
+                            null,
+                            managers);
+                    return JoinClient.join(store, options, host, nodeOptions::progress);
+                });
             } catch (NetworkConfigException e) {
                 // A userspace peer could not bind an occupied port either.
                 throw e.getCause() instanceof SocketException
@@ -229,9 +285,8 @@ abstract class AgentCommand implements Callable<Integer> {
             PrintWriter out = nodeOptions.out();
             out.print(joinMessage(response, "on " + interfaceName));
             out.flush();
-            return setupOnly.isEnabled()
-                    ? 0
-                    : agentOptions.runAgent(store, List.of(), response.node().ephemeral(), out);
+            return !setupOnly.isEnabled()
+                    && agentOptions.runAgent(store, List.of(), response.node().ephemeral(), this::prepareRejoin, out);
         }
 
         private static String joinMessage(JoinResponse response, String location) {
@@ -261,21 +316,8 @@ abstract class AgentCommand implements Callable<Integer> {
         public Integer call() throws IOException, InterruptedException {
             logOptions.apply();
             SchedulingDelay.PROCESS.sampleThread();
-            LocalNodeStore store = nodeOptions.store();
-            IdentityStore.Identity identity = store.identity();
-            if (identity.runsInUserspace()) {
-                try (var daemon = new UserspaceDaemon(store, userspaceOptions, null)) {
-                    daemon.saveSettings();
-                    return runUserspace(
-                            store,
-                            daemon,
-                            managerOption.addressStrings(),
-                            "Starting node " + identity.name() + " on a userspace network stack.");
-                }
-            }
-            userspaceOptions.requireUnused();
-            nodeOptions.println("Starting node " + identity.name() + " on " + identity.interfaceName() + ".");
-            return agentOptions.runAgent(store, managerOption.addressStrings(), false, nodeOptions.out());
+            var unused = resume(nodeOptions.store());
+            return 0;
         }
     }
 }

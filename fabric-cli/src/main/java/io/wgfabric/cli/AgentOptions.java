@@ -14,6 +14,8 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -35,8 +37,9 @@ final class AgentOptions {
                 .orElse(null);
     }
 
-    /** Runs the agent until the process is stopped or the node is removed. The given managers are tried first. */
-    int runAgent(LocalNodeStore store, List<String> managers, boolean leaveOnStop, PrintWriter out)
+    /** Starts the agent and calls {@link #supervise}. The given managers are tried first. */
+    boolean runAgent(
+            LocalNodeStore store, List<String> managers, boolean leaveOnStop, Predicate<Agent> rejoins, PrintWriter out)
             throws IOException, InterruptedException {
         Agent agent = Agent.start(store, managers);
         var localApi = new LocalApiServer(store.apiSocket());
@@ -45,22 +48,27 @@ final class AgentOptions {
         Closeable shutdown = () -> {
             localApi.close();
             agent.close();
-            if (leaveOnStop) {
+            if (leaveOnStop && store.hasJoined()) {
                 leave(store);
             }
         };
-        return supervise(store, agent, localApi, shutdown, () -> {}, out);
+        return supervise(store, agent, localApi, shutdown, () -> {}, rejoins, out);
     }
 
-    /** Waits until the process is stopped or the node is removed. {@code shutdown} runs when the process exits. */
-    int supervise(
+    /**
+     * Waits until the process is stopped or the node is removed. Returns whether the caller is to join again.
+     *
+     * @param shutdown runs when the process exits, or before it joins again
+     */
+    boolean supervise(
             LocalNodeStore store,
             Agent agent,
             LocalApiServer localApi,
             Closeable shutdown,
             Runnable onReady,
+            Predicate<Agent> rejoins,
             PrintWriter out)
-            throws InterruptedException {
+            throws IOException, InterruptedException {
         if (metricsFile != null) {
             agent.exportMetrics(metricsFile);
         }
@@ -77,13 +85,21 @@ final class AgentOptions {
             // A requested shutdown is not a failure, so override the JVM's signal exit status.
             Runtime.getRuntime().halt(0);
         };
-        Runtime.getRuntime().addShutdownHook(new Thread(stop, "fabric-stop"));
+        var hook = new Thread(stop, "fabric-stop");
+        Runtime.getRuntime().addShutdownHook(hook);
         onReady.run();
-        agent.awaitRemoval()
-                .ifPresent(reason ->
-                        out.println("This node is no longer a cluster member: " + reason + ". Its tunnel is down."));
+        Optional<String> removal = agent.awaitRemoval();
+        boolean joinsAgain = rejoins.test(agent);
+        if (joinsAgain) {
+            Runtime.getRuntime().removeShutdownHook(hook);
+            shutdown.close();
+            out.println("This node was removed while it was offline. Joining again.");
+        } else {
+            removal.ifPresent(reason ->
+                    out.println("This node is no longer a cluster member: " + reason + ". Its tunnel is down."));
+        }
         out.flush();
-        return 0;
+        return joinsAgain;
     }
 
     private static void leave(LocalNodeStore store) {

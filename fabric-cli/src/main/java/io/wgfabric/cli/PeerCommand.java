@@ -17,6 +17,7 @@ import io.wgfabric.cli.logging.ConsoleLogging;
 import io.wgfabric.cli.output.ConfirmationPrompt;
 import io.wgfabric.cli.output.OutputPrinter;
 import io.wgfabric.cli.output.TextTable;
+import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.support.FastArgParser;
 import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.cli.support.PeerDataDirectory;
@@ -58,6 +59,7 @@ import picocli.CommandLine.Spec;
     AgentCommand.JoinCommand.class,
     AgentCommand.RunCommand.class,
     PeerCommand.StatusCommand.class,
+    PeerLoginCommand.class,
     PeerCommand.RotateCommand.class,
     PeerCommand.AdvertiseCommand.class,
     PeerCommand.DeclineCommand.class,
@@ -181,7 +183,16 @@ final class PeerCommand {
                     + status.role().text() + ", cluster " + status.cluster() + "\n");
             out.append("Interface " + status.interfaceName() + (status.up() ? " is up" : " is DOWN") + " ("
                     + status.backend() + "), " + join(status.addresses(), ", ") + ", revision " + status.revision()
-                    + "\n\n");
+                    + "\n");
+            var signIn = status.signIn();
+            if (signIn != null) {
+                boolean expired =
+                        (status.exclusion() != null && status.exclusion().expired()) || !now.isBefore(signIn.expires());
+                out.append("Owner " + signIn.owner()
+                        + (expired ? ", expired" : ", expires " + TimeFormat.formatRelative(signIn.expires(), now))
+                        + "\n");
+            }
+            out.append('\n');
             List<String> header =
                     new ArrayList<>(List.of("PEER", "ADDRESS", "PATH", "ENDPOINT", "AGE", "IN/OUT", "RTT"));
             if (wide) {

@@ -120,7 +120,9 @@ class IpamCommandTest {
                 List.of("the cluster's pool overlaps"),
                 List.of(),
                 List.of(),
-                List.of());
+                List.of(),
+                null,
+                null);
 
         assertTrue(PeerCommand.StatusCommand.format(status, Instant.EPOCH)
                 .endsWith("\nWARNING: the cluster's pool overlaps\n"));

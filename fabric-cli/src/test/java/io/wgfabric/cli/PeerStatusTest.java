@@ -60,7 +60,9 @@ class PeerStatusTest {
                 List.of(),
                 List.of(),
                 List.of(),
-                List.of());
+                List.of(),
+                null,
+                null);
     }
 
     @Test

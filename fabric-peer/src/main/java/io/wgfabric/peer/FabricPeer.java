@@ -14,6 +14,8 @@ import io.wgfabric.peer.internal.proxy.OverlaySocketProvider;
 import io.wgfabric.peer.internal.proxy.ProxyServer;
 import io.wgfabric.peer.internal.proxy.SocketProvider;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
+import io.wgfabric.protocol.internal.crypto.ClusterPin;
+import io.wgfabric.protocol.internal.node.EnrollmentClient;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.system.WireGuardPorts;
 import java.io.Closeable;
@@ -237,8 +239,7 @@ public final class FabricPeer implements Closeable {
     }
 
     private Optional<RemoteNode> identify(InetAddress remote, Instant since) {
-        return node.caller(remote, since)
-                .map(found -> new RemoteNode(found.id(), found.name(), found.nameApproved(), Set.copyOf(found.tags())));
+        return node.caller(remote, since).map(RemoteNode::of);
     }
 
     /**
@@ -270,7 +271,7 @@ public final class FabricPeer implements Closeable {
 
     /**
      * Closes all sockets, waits up to 2 s for their data to be delivered, and stops the helper. The node stays a member,
-     * unless it has joined with an ephemeral token. Idempotent.
+     * unless it has joined with an ephemeral token or a JWT. Idempotent.
      */
     @Override
     public void close() throws IOException {
@@ -282,11 +283,14 @@ public final class FabricPeer implements Closeable {
 
     /** The settings of a peer. Not thread-safe. */
     public static final class Builder {
+        private static final System.Logger LOGGER = System.getLogger(FabricPeer.class.getName());
         private static final long POLL_MILLIS = 100;
         private static final Duration MEMBERSHIP_TIMEOUT = Duration.ofSeconds(5);
 
         private final Path dataDirectory;
         private @Nullable String token;
+        private @Nullable Path idTokenFile;
+        private @Nullable ClusterPin pin;
         private @Nullable NodeName name;
         private @Nullable WireGuardPorts ports;
         private @Nullable Path helper;
@@ -300,6 +304,29 @@ public final class FabricPeer implements Closeable {
         /** Sets the join token. It is ignored, and may be null, once the data directory belongs to a node. */
         public Builder token(@Nullable String joinToken) {
             token = joinToken;
+            return this;
+        }
+
+        /**
+         * Joins with a JWT from the workload's platform instead of a {@link #token}. Requires {@link #pin}, {@link
+         * #managers} and a join rule that accepts the JWT. The node is ephemeral, and each JWT admits only one.
+         *
+         * <p>If the node is removed because it was offline for too long, the peer joins again as soon as the file has
+         * an unused JWT. It then has a new ID, and can have another name and other addresses. Its connections fail, but
+         * server sockets and UDP sockets continue.
+         */
+        public Builder idTokenFile(Path file) {
+            idTokenFile = Objects.requireNonNull(file);
+            return this;
+        }
+
+        /**
+         * Sets the cluster's public fingerprint from {@code fabric token rules}. The JWT is sent to no other cluster.
+         *
+         * @throws IllegalArgumentException if the text is not a pin
+         */
+        public Builder pin(String clusterPin) {
+            pin = ClusterPin.parse(clusterPin);
             return this;
         }
 
@@ -331,7 +358,10 @@ public final class FabricPeer implements Closeable {
             return this;
         }
 
-        /** Sets how long {@link #start} waits for the tunnel after the join, such as for an approval. Default: 30 s. */
+        /**
+         * Sets how long {@link #start} waits for the tunnel after the join, such as for an approval. It retries a join
+         * with an {@link #idTokenFile} for as long. Default: 30 s.
+         */
         public Builder startTimeout(Duration timeout) {
             startTimeout = Objects.requireNonNull(timeout);
             return this;
@@ -343,38 +373,45 @@ public final class FabricPeer implements Closeable {
          *
          * @throws IOException if the helper cannot run, the data directory is in use, the join fails or the timeout passes.
          *     Repeating the call does not use the token twice.
+         * @throws IllegalStateException if an {@link #idTokenFile} comes with a token, or without a pin and managers
          */
         public FabricPeer start() throws IOException {
+            if (idTokenFile != null && (pin == null || managers.isEmpty() || token != null)) {
+                throw new IllegalStateException("idTokenFile requires pin and managers, and excludes token");
+            }
             var store = new LocalNodeStore(dataDirectory);
             boolean mayHaveExpired =
                     store.hasJoined() && UserspaceSettings.load(store).ephemeral();
             try {
-                return start(store, mayHaveExpired ? MEMBERSHIP_TIMEOUT : Duration.ZERO);
+                return start(store, mayHaveExpired ? MEMBERSHIP_TIMEOUT : Duration.ZERO, /* isRejoin= */ false);
             } catch (IOException e) {
                 // The agent erases the identity of a removed node.
                 if (mayHaveExpired && !store.hasJoined()) {
-                    return start(store, Duration.ZERO);
+                    return start(store, Duration.ZERO, /* isRejoin= */ true);
                 }
                 throw e;
             }
         }
 
-        private FabricPeer start(LocalNodeStore store, Duration managerTimeout) throws IOException {
+        private FabricPeer start(LocalNodeStore store, Duration managerTimeout, boolean isRejoin) throws IOException {
             String joinToken = Objects.requireNonNullElse(token, "").strip();
-            if (!store.hasJoined() && joinToken.isEmpty()) {
+            if (!store.hasJoined() && joinToken.isEmpty() && idTokenFile == null) {
                 throw new IOException("no node has joined in " + dataDirectory
                         + "; pass a token from 'fabric token create' to the builder");
             }
             UserspaceNode node = UserspaceNode.open(store, helper, ports);
             try {
                 if (!store.hasJoined()) {
-                    join(node, joinToken);
+                    join(node, joinToken, isRejoin);
                 }
                 node.start(managers);
                 var unused = await(node, node.agent()::isConnectedToManager, managerTimeout);
                 awaitTunnel(node);
                 if (UserspaceSettings.load(store).ephemeral()) {
                     node.leaveOnClose();
+                    if (idTokenFile != null) {
+                        node.rejoinAfterOutage(idTokenFile, requestedName(), managers);
+                    }
                 }
             } catch (IOException | RuntimeException e) {
                 node.close();
@@ -385,14 +422,24 @@ public final class FabricPeer implements Closeable {
             return peer;
         }
 
-        private void join(UserspaceNode node, String joinToken) throws IOException {
+        private NodeName requestedName() {
+            return name == null ? new NodeName(DefaultNodeName.toNodeName("peer")) : name;
+        }
+
+        private void join(UserspaceNode node, String joinToken, boolean isRejoin) throws IOException {
+            EnrollmentClient.Joiner joiner = text -> node.join(text, requestedName(), null, managers, null);
             try {
-                node.join(
-                        joinToken,
-                        name == null ? new NodeName(DefaultNodeName.toNodeName("peer")) : name,
-                        null,
-                        managers,
-                        null);
+                if (idTokenFile == null) {
+                    joiner.join(joinToken);
+                } else {
+                    new EnrollmentClient(Objects.requireNonNull(pin).trustManager(), managers)
+                            .joinWorkload(
+                                    idTokenFile,
+                                    isRejoin,
+                                    startTimeout,
+                                    message -> LOGGER.log(System.Logger.Level.WARNING, message),
+                                    joiner);
+                }
             } catch (ControlPlaneException e) {
                 throw new IOException("cannot join the cluster: " + e.getMessage(), e);
             }

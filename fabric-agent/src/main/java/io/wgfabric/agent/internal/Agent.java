@@ -28,9 +28,11 @@ import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
+import io.wgfabric.protocol.internal.client.NetmapStreamClient;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.NetmapVerifier;
 import io.wgfabric.protocol.internal.node.AgentLauncher;
+import io.wgfabric.protocol.internal.node.EnrollmentClient;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
@@ -79,6 +81,7 @@ public final class Agent implements AgentLauncher.RunningAgent {
     private final CountDownLatch terminated = new CountDownLatch(1);
     private final Thread reconciler = DaemonThreads.create(this::reconcileUntilClosed, "fabric-reconcile");
     private volatile boolean closed;
+    private volatile @Nullable EnrollmentClient rejoinClient;
     private volatile @Nullable MetricsFileWriter metrics;
 
     /** Assembles an agent without starting any thread. */
@@ -201,7 +204,8 @@ public final class Agent implements AgentLauncher.RunningAgent {
     /** Returns what local commands cannot observe from outside. Does not block. */
     public AgentState state() {
         return new AgentState(
-                receiver.quarantineReason(),
+                receiver.exclusion(),
+                reporter.signIn(),
                 reporter.filterStatus().warning(),
                 reporter.reconcileError(),
                 paths.lastReport());
@@ -221,6 +225,19 @@ public final class Agent implements AgentLauncher.RunningAgent {
     public Optional<String> awaitRemoval() throws InterruptedException {
         terminated.await();
         return Optional.ofNullable(receiver.removalReason());
+    }
+
+    /**
+     * Returns a client with which a workload can join again, once {@link #awaitRemoval} has returned. Empty unless the
+     * node was removed because it was offline: a node that has left, or that an operator has removed, stays out.
+     */
+    public Optional<EnrollmentClient> rejoinClient() {
+        return Optional.ofNullable(rejoinClient).filter(any -> !store.hasJoined());
+    }
+
+    /** Asks a manager at once whether the node's owner has signed in again. Does not block. */
+    public void refreshSignIn() {
+        reporter.refreshSignIn();
     }
 
     /** Returns the latest netmap revision that was fully applied to the WireGuard interfaces. */
@@ -283,6 +300,9 @@ public final class Agent implements AgentLauncher.RunningAgent {
         String reason = receiver.removalReason();
         if (reason != null && !closed) {
             LOGGER.log(Level.WARNING, "Node was removed from the cluster; deleting its interfaces: {0}", reason);
+            if (NetmapStreamClient.isRemovalAfterOutage(reason)) {
+                prepareRejoin();
+            }
             loop.tearDown();
             terminated.countDown();
             stopMetrics();
@@ -290,5 +310,14 @@ public final class Agent implements AgentLauncher.RunningAgent {
             loop.handOver();
         }
         loop.release();
+    }
+
+    /** Keeps the current CAs and managers, which may have changed since the workload was configured. */
+    private void prepareRejoin() {
+        try {
+            rejoinClient = NodeClientFactory.enrollment(store);
+        } catch (IOException e) {
+            LOGGER.log(Level.DEBUG, "The node has left the cluster, or its files are unreadable: {0}", e.getMessage());
+        }
     }
 }

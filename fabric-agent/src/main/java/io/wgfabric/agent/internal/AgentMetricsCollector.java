@@ -6,6 +6,7 @@ import io.wgfabric.agent.internal.heartbeat.StatusReporter;
 import io.wgfabric.agent.internal.metrics.NodeMetrics;
 import io.wgfabric.agent.internal.metrics.PeerStats;
 import io.wgfabric.agent.internal.metrics.TrafficCounter;
+import io.wgfabric.agent.internal.netmap.Exclusion;
 import io.wgfabric.agent.internal.netmap.NetmapReceiver;
 import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
 import io.wgfabric.api.net.PublicKey;
@@ -50,13 +51,13 @@ final class AgentMetricsCollector {
 
     NodeMetrics collect() throws IOException {
         ReconcileStatus status = reporter.statusAsOfNow();
-        boolean quarantined = receiver.isQuarantined();
+        Exclusion exclusion = receiver.exclusion();
         ObservedWireGuardState actual = interfaces.get();
         return new NodeMetrics(
                 BuildVersion.text(),
                 backend,
-                quarantined,
-                quarantined ? PeerStats.NONE : status.stats(),
+                exclusion != null && !exclusion.expired(),
+                exclusion != null ? PeerStats.NONE : status.stats(),
                 actual == null ? TrafficCounter.ByteTotals.NONE : traffic.update(actual),
                 status.applied(),
                 store.netmapFile().modifiedAt().orElse(null),

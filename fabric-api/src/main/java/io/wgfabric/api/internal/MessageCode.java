@@ -262,6 +262,7 @@ public enum MessageCode {
     LEFT("left"),
     REMOVED("removed"),
     EXPIRED("expired"),
+    /** The agent of a workload recognizes the first three words, and joins again. */
     EPHEMERAL_NODE_OFFLINE("ephemeral node offline for %s s"),
     EPHEMERAL_NODE_REPLACED("ephemeral node replaced by a new node"),
     MANAGER_REPLACED("replaced by a new manager after losing its data directory"),

@@ -14,16 +14,14 @@ import io.wgfabric.manager.internal.storage.OperatorCredentialFile;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.crypto.Certificates;
+import io.wgfabric.protocol.internal.crypto.ClusterPin;
 import io.wgfabric.protocol.internal.crypto.PinnedTrustManager;
 import io.wgfabric.protocol.internal.crypto.TlsContexts;
 import io.wgfabric.protocol.internal.storage.AtomicFiles;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.InstantSource;
 import java.util.Objects;
 import java.util.concurrent.Callable;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -42,7 +40,6 @@ import picocli.CommandLine.Option;
             "  fabric operator login                             renew, or get a link",
         })
 final class LoginCommand implements Callable<Integer> {
-    private static final Pattern PIN_PATTERN = Pattern.compile("(c-[0-9a-v]{13})\\.([0-9a-f]{64})");
 
     @Mixin
     private ApiClientOptions clientOptions = new ApiClientOptions();
@@ -82,17 +79,16 @@ final class LoginCommand implements Callable<Integer> {
     }
 
     private void signInWithPin(String pinText) throws IOException, InterruptedException {
-        Matcher matcher = PIN_PATTERN.matcher(pinText);
-        if (!matcher.matches() || managerOption.addressStrings().isEmpty()) {
+        ClusterPin clusterPin = ClusterPin.parse(pinText);
+        if (managerOption.addressStrings().isEmpty()) {
             throw new IllegalArgumentException(
-                    "invalid --pin or missing --manager; copy the command from the web UI's sign-in page");
+                    "--pin requires --manager; copy the command from the web UI's sign-in page");
         }
-        ClusterId cluster = new ClusterId(matcher.group(1));
+        ClusterId cluster = clusterPin.cluster();
         String context = contextName == null ? cluster.text() : contextName;
         CliContextStore contexts = CliContextStore.forCurrentUser();
         Path file = contexts.userCredentialFile(context);
-        PinnedTrustManager trust =
-                new PinnedTrustManager(cluster, Bytes.parseHex(matcher.group(2)), InstantSource.system());
+        PinnedTrustManager trust = clusterPin.trustManager();
         // The handshake of any request yields the pinned CA.
         new ControlPlaneClient(TlsContexts.context(trust), managerOption.addressStrings(), null)
                 .call("GET", "/v1/sign-in", null, Void.class);

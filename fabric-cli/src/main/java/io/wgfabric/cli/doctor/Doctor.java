@@ -205,10 +205,11 @@ final class Doctor {
                             "agent",
                             "cannot apply its configuration: " + error,
                             "remove the cause; the agent keeps retrying")));
-            // The agent of a quarantined node deletes its interfaces on purpose.
-            if (identity.interfaceName() != null
-                    && node.netmapFile().read().isPresent()
-                    && agent.quarantineReason() == null) {
+            Optional.ofNullable(agent.signIn())
+                    .filter(signIn -> agent.exclusion() == null)
+                    .ifPresent(signIn -> add(NodeHealthChecks.checkSignIn(signIn)));
+            // The agent of a quarantined or expired node deletes its interfaces on purpose.
+            if (identity.interfaceName() != null && node.netmapFile().read().isPresent() && agent.exclusion() == null) {
                 int port = settings == null ? identity.mainPort() : settings.wireguardPort();
                 Optional.ofNullable(agent.filterWarning())
                         .ifPresent(error -> add(DiagnosticResult.failed(

@@ -100,7 +100,7 @@ final class ManagerHealthChecks {
         if (error == null) {
             return ok("manager", report.name() + " is reachable at " + report.address());
         }
-        if (error.is(ApiProblemType.NODE_QUARANTINED)) {
+        if (error.is(ApiProblemType.NODE_QUARANTINED) || error.is(ApiProblemType.NODE_EXPIRED)) {
             return ok("manager", report.address() + " is reachable");
         }
         if (error.isRejection()) {
@@ -293,6 +293,7 @@ final class ManagerHealthChecks {
                         ? failed("node", name + " " + cause.split(": ", 2)[0], cause.split(": ", 2)[1])
                         : ok("node", name + " is online");
             case "pending" -> warning("node", name + " is pending approval", "fabric node approve " + name);
+            case "expired" -> NodeHealthChecks.expired(name, cause, /* isDevice= */ false);
             case "quarantined" -> NodeHealthChecks.quarantined(name, cause);
             case "suspect" -> warning("node", name + " has missed recent heartbeats", "check the node's log");
             default ->

@@ -5,7 +5,7 @@ import static io.wgfabric.cli.doctor.DiagnosticResult.failed;
 import io.wgfabric.agent.internal.host.PingProber;
 import io.wgfabric.agent.internal.local.AgentApiClient;
 import io.wgfabric.agent.internal.local.LocalNodeStatus;
-import io.wgfabric.api.ApiProblemType;
+import io.wgfabric.agent.internal.netmap.Exclusion;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.cli.doctor.ManagerHealthChecks.ManagerReport;
@@ -13,7 +13,6 @@ import io.wgfabric.manager.client.FabricClientException;
 import io.wgfabric.manager.client.model.NodeInfo;
 import io.wgfabric.manager.client.model.StatusResponse;
 import io.wgfabric.manager.internal.client.RestFabricClient;
-import io.wgfabric.protocol.internal.client.NetmapStreamClient;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
@@ -46,23 +45,25 @@ final class MembershipChecks {
                 .filter(Objects::nonNull)
                 .findFirst();
         try {
-            return cluster.isPresent() ? checkMember(cluster.get()) : checkQuarantine(reports);
+            return cluster.isPresent() ? checkMember(cluster.get()) : checkExclusion(reports);
         } catch (IOException | FabricClientException e) {
             return List.of(failed("node", "cannot get this node's status", String.valueOf(e.getMessage())));
         }
     }
 
-    /** Finds a quarantine in the managers' rejections or, failing that, in the agent's state. */
-    private List<DiagnosticResult> checkQuarantine(List<ManagerReport> reports) throws IOException {
+    /** Finds a quarantine or an expiry in the managers' rejections or, failing that, in the agent's state. */
+    private List<DiagnosticResult> checkExclusion(List<ManagerReport> reports) throws IOException {
         String name = store.identity().name().text();
         return reports.stream()
                 .map(ManagerReport::error)
                 .filter(Objects::nonNull)
-                .filter(error -> error.is(ApiProblemType.NODE_QUARANTINED))
-                .map(error -> NetmapStreamClient.exclusionReason(String.valueOf(error.getMessage())))
+                .flatMap(error -> Exclusion.of(error.type(), String.valueOf(error.getMessage())).stream())
                 .findFirst()
-                .or(() -> Optional.ofNullable(agent.state().quarantineReason()))
-                .map(reason -> List.of(NodeHealthChecks.quarantined(name, reason)))
+                .or(() -> Optional.ofNullable(agent.state().exclusion()))
+                .map(exclusion -> List.of(
+                        exclusion.expired()
+                                ? NodeHealthChecks.expired(name, exclusion.reason(), /* isDevice= */ false)
+                                : NodeHealthChecks.quarantined(name, exclusion.reason())))
                 .orElse(List.of());
     }
 
@@ -70,10 +71,12 @@ final class MembershipChecks {
         IdentityStore.Identity identity = store.identity();
         NodeInfo node = api.getNode(identity.node().text()).value();
         String status = node.lifecycle().status();
-        if (!status.equals("quarantined") && agent.state().quarantineReason() != null) {
+        Exclusion exclusion = agent.state().exclusion();
+        if (exclusion != null && !status.equals("quarantined") && !status.equals("expired")) {
             return List.of(failed(
                     "node",
-                    node.name() + " was released from quarantine, but its tunnels are still down",
+                    node.name() + (exclusion.expired() ? " was renewed" : " was released from quarantine")
+                            + ", but its tunnels are still down",
                     "retry in a minute"));
         }
         List<DiagnosticResult> findings = new ArrayList<>();

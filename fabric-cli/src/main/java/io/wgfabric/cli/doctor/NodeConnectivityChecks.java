@@ -101,6 +101,7 @@ final class NodeConnectivityChecks {
                 message.contains(NodeInfo.NodeStatus.CLONED_CAUSE_PREFIX)
                         ? failed("node", message, cloneRemedy)
                         : ok("node", member.name() + " is online");
+            case "expired" -> NodeHealthChecks.expired(member.name(), cause, member.isDevice());
             case "quarantined" -> NodeHealthChecks.quarantined(member.name(), cause);
             case "pending" -> failed("node", message, "fabric node approve " + member.name());
             default ->

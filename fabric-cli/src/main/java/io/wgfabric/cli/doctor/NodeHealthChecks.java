@@ -15,6 +15,7 @@ import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import io.wgfabric.protocol.internal.system.UnderlayAddressFinder;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
+import io.wgfabric.protocol.internal.wire.HeartbeatResponse.SignInStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -185,6 +186,21 @@ final class NodeHealthChecks {
         return conflict.hook() == FirewallConflictDetector.Hook.INPUT
                 ? warning("firewall", conflict.summary(), conflict.fixCommand())
                 : failed("firewall", conflict.summary(), conflict.fixCommand());
+    }
+
+    static DiagnosticResult checkSignIn(SignInStatus signIn) {
+        return signIn.expiresSoon()
+                ? warning("owner", signIn.describe(), "fabric peer login")
+                : ok("owner", signIn.describe());
+    }
+
+    static DiagnosticResult expired(String name, String reason, boolean isDevice) {
+        return failed(
+                "node",
+                name + " has expired (" + reason + ")",
+                isDevice
+                        ? "its owner must renew it under 'My devices' in the web UI"
+                        : "its owner must run on it: fabric peer login");
     }
 
     static DiagnosticResult quarantined(String name, String reason) {

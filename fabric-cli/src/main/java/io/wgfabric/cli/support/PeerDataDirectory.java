@@ -30,11 +30,16 @@ public final class PeerDataDirectory {
     /** Returns a writable directory for a new userspace node. It may not exist yet. */
     public static Path forUserspaceJoin(@Nullable Path explicit) throws IOException {
         Path directory = Objects.requireNonNullElse(userDefault(explicit), ApiClientOptions.resolveDataDir(explicit));
+        requireWritable(directory);
+        return directory;
+    }
+
+    /** Fails unless this user can write to the directory, or can create it. */
+    public static void requireWritable(Path directory) throws IOException {
         if (!isWritable(directory)) {
             throw new IOException(
                     "cannot write to the data directory " + directory + "; choose another with --data or FABRIC_DATA");
         }
-        return directory;
     }
 
     /** Returns null if a directory is configured, or this user can write to the system's. */

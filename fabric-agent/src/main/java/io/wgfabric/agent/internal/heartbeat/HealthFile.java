@@ -4,6 +4,7 @@ import io.wgfabric.protocol.internal.storage.AtomicFiles;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -58,6 +59,16 @@ public final class HealthFile {
             LOGGER.log(
                     failed ? Level.DEBUG : Level.WARNING, "Cannot write {0}, so health checks will fail: {1}", file, e);
             failed = true;
+        }
+    }
+
+    /** Makes the probes treat the node as one that waits to join: alive, but not ready. */
+    public void delete() {
+        written = null;
+        try {
+            Files.deleteIfExists(file);
+        } catch (IOException e) {
+            LOGGER.log(Level.WARNING, "Cannot delete {0}: {1}", file, e);
         }
     }
 }

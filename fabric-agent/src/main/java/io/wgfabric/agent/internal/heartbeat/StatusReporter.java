@@ -9,6 +9,7 @@ import io.wgfabric.agent.internal.netmap.NetmapReceiver;
 import io.wgfabric.agent.internal.paths.PathCoordinator;
 import io.wgfabric.agent.internal.routing.SubnetReachabilityChecker;
 import io.wgfabric.agent.internal.system.DaemonThreads;
+import io.wgfabric.agent.internal.system.OperatingSystem;
 import io.wgfabric.api.ApiProblemType;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
@@ -25,6 +26,7 @@ import io.wgfabric.protocol.internal.system.SchedulingDelay;
 import io.wgfabric.protocol.internal.wire.GatewayKeys;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import io.wgfabric.protocol.internal.wire.HeartbeatResponse;
+import io.wgfabric.protocol.internal.wire.HeartbeatResponse.SignInStatus;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -89,6 +91,7 @@ public final class StatusReporter {
 
     // Written only by the reporter thread.
     private volatile @Nullable Instant lastContact;
+    private volatile @Nullable SignInStatus signIn;
 
     // This field and all that follow are confined to the reporter thread.
     private final PeerStatusSampler sampler = new PeerStatusSampler();
@@ -153,6 +156,20 @@ public final class StatusReporter {
                 heartbeatNow();
             }
         });
+    }
+
+    /** Returns the owner's sign-in as of the last heartbeat. Null before that, or if the node does not expire. */
+    public @Nullable SignInStatus signIn() {
+        return signIn;
+    }
+
+    /** Asks a manager at once whether the owner has signed in again. Does not affect the tunnels of an active node. */
+    public void refreshSignIn() {
+        if (receiver.currentStream() == 0 && receiver.isExcluded()) {
+            receiver.reopen();
+        } else if (signIn != null) {
+            executor.execute(this::heartbeatNow);
+        }
     }
 
     public DataPlaneHealth health() {
@@ -291,8 +308,8 @@ public final class StatusReporter {
         }
         boolean subnetsDue = suppressor.isPeriodStart(NETWORK_REFRESH_PERIOD);
         endpoints.refreshUnderlay(netmap, subnetsDue, suppressor.isPeriodStart(LEAK_CHECK_PERIOD));
-        if (receiver.isQuarantined()) {
-            // Managers reject heartbeats from a quarantined node. The watch stream reports its release.
+        if (receiver.isExcluded()) {
+            // Managers reject heartbeats from an excluded node. The watch stream reports when it is active again.
             return;
         }
         rotator.rotateIfKeysMissing(receiver.self());
@@ -331,7 +348,7 @@ public final class StatusReporter {
         } catch (RuntimeException | IOException e) {
             LOGGER.log(Level.WARNING, "Heartbeat failed unexpectedly", e);
         }
-        if (monitoring != null && !receiver.isQuarantined()) {
+        if (monitoring != null && !receiver.isExcluded()) {
             scheduleHeartbeat(receiver.timing().failoverHeartbeatInterval());
         }
     }
@@ -364,12 +381,20 @@ public final class StatusReporter {
             LOGGER.log(Level.INFO, "Connection to the managers is restored");
         }
         warnedUnreachable = false;
+        updateSignIn(response.signIn());
         monitoring = response.monitoring();
         gateway.setDialTargets(monitoring == null ? List.of() : monitoring.devicesToContact());
         if (receiver.currentStream() != 0 && client.canStreamLeaveOverlay()) {
             // A stream through the overlay would keep the tunnel to its manager from going idle.
             receiver.reopen();
         }
+    }
+
+    private void updateSignIn(@Nullable SignInStatus current) {
+        if (current != null && current.expiresSoon() && !current.equals(signIn)) {
+            LOGGER.log(Level.WARNING, "This node will lose access: {0}; run ''fabric peer login''", current.describe());
+        }
+        signIn = current;
     }
 
     /** Returns whether this node may skip heartbeats. */
@@ -422,6 +447,7 @@ public final class StatusReporter {
                 .failure(verified != null && verified.netmap().requiresUpgrade() ? UPGRADE_REQUIRED : health.failure())
                 .reconcileError(reconcileError())
                 .declinedRoutes(filter.declinedRoutes())
+                .os(OperatingSystem.NAME)
                 .build();
     }
 

@@ -46,6 +46,7 @@ public final class AgentApi {
                 (address, connection) ->
                         Optional.of(Boolean.toString(tunnel.open().ping().test(Address.parse(address)))));
         server.register(LocalApiMethod.RELOAD_SETTINGS, (argument, connection) -> {
+            agent.refreshSignIn();
             reloadSettings(agent);
             return Optional.of("");
         });

@@ -9,6 +9,7 @@ import io.wgfabric.agent.internal.firewall.NftablesFirewall;
 import io.wgfabric.agent.internal.firewall.PacketFilter;
 import io.wgfabric.agent.internal.host.PingProber;
 import io.wgfabric.agent.internal.host.TunnelView;
+import io.wgfabric.agent.internal.netmap.Exclusion;
 import io.wgfabric.agent.internal.paths.PathReport;
 import io.wgfabric.agent.internal.settings.HostSettingsStore;
 import io.wgfabric.agent.internal.underlay.LocalSubnets;
@@ -32,6 +33,7 @@ import io.wgfabric.protocol.internal.netmap.SubnetRouteFilter;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
+import io.wgfabric.protocol.internal.wire.HeartbeatResponse.SignInStatus;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -50,6 +52,8 @@ import org.jspecify.annotations.Nullable;
  * @param denied the connections that the access policy has recently denied on this node
  * @param declinedRoutes the ranges in which this host declines subnet routes
  * @param unusableRoutes the subnet routes in its netmap that the access policy does not let this node use
+ * @param signIn the node's owner and expiry; null if they are unknown or the node does not expire
+ * @param exclusion why the node is quarantined or has expired; null if it is active or its agent is stopped
  */
 public record LocalNodeStatus(
         ClusterId cluster,
@@ -66,7 +70,9 @@ public record LocalNodeStatus(
         List<String> warnings,
         List<DropStatistics.DeniedConnection> denied,
         List<Prefix> declinedRoutes,
-        List<Prefix> unusableRoutes) {
+        List<Prefix> unusableRoutes,
+        @Nullable SignInStatus signIn,
+        @Nullable Exclusion exclusion) {
     /**
      * The status of the selected exit node.
      *
@@ -129,6 +135,7 @@ public record LocalNodeStatus(
         ObservedWireGuardState actual = tunnel.interfaces().get();
         Supplier<PathReport> paths = () -> agent.get().paths();
         List<PeerStatus> peers = new PeerStatusReader(netmap, identity.node(), tunnel, paths).read(probe);
+        AgentState state = agent.get();
         return new LocalNodeStatus(
                 identity.cluster(),
                 identity.node(),
@@ -141,18 +148,23 @@ public record LocalNodeStatus(
                 actual.main().up(),
                 peers,
                 exit(store, netmap, actual, peers),
-                collectWarnings(agent.get(), netmap, identity),
+                collectWarnings(state, netmap, identity),
                 tunnel.denied(),
                 new HostSettingsStore(store).declinedRoutes(),
                 netmap.member(identity.node())
                         .map(self -> SubnetRouteFilter.unusableRoutes(netmap, self))
-                        .orElse(List.of()));
+                        .orElse(List.of()),
+                state.signIn(),
+                state.exclusion());
     }
 
     private static List<String> collectWarnings(AgentState agent, Netmap netmap, IdentityStore.Identity identity) {
         List<String> messages = new ArrayList<>();
-        Optional.ofNullable(agent.quarantineReason())
-                .ifPresent(reason -> messages.add("tunnels are down: this node is quarantined (" + reason + ")"));
+        if (agent.exclusion() != null) {
+            messages.add("tunnels are down: " + agent.exclusion().describe("this node"));
+        } else if (agent.signIn() != null && agent.signIn().expiresSoon()) {
+            messages.add(agent.signIn().describe() + "; run 'fabric peer login'");
+        }
         Optional.ofNullable(agent.reconcileError())
                 .ifPresent(error -> messages.add("the agent cannot apply its configuration: " + error));
         Optional.ofNullable(agent.filterWarning()).ifPresent(messages::add);
@@ -238,6 +250,8 @@ public record LocalNodeStatus(
                 all,
                 denied,
                 declinedRoutes,
-                unusableRoutes);
+                unusableRoutes,
+                signIn,
+                exclusion);
     }
 }

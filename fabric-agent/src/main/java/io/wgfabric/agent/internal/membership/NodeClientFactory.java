@@ -7,7 +7,9 @@ import io.wgfabric.protocol.internal.client.ProxySettings;
 import io.wgfabric.protocol.internal.crypto.ClusterTrustManager;
 import io.wgfabric.protocol.internal.crypto.ReloadableKeyManager;
 import io.wgfabric.protocol.internal.crypto.TlsContexts;
+import io.wgfabric.protocol.internal.crypto.TrustBundle;
 import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.node.EnrollmentClient;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import java.io.IOException;
@@ -50,6 +52,21 @@ public final class NodeClientFactory {
         }
         ProxySettings proxies = ProxySettings.forRole(store.identity().role());
         return new ControlPlaneClient(new HttpClientPool(tls, proxies), managers, null);
+    }
+
+    /** Returns a client that needs neither a valid certificate nor, once it is created, the node's files. */
+    public static EnrollmentClient enrollment(LocalNodeStore store) throws IOException {
+        IdentityStore.Identity identity = store.identity();
+        TrustBundle cas = store.identityStore().trustBundle();
+        var client = new EnrollmentClient(
+                new ClusterTrustManager(
+                        () -> cas, identity.cluster(), node -> node.role() == NodeRole.MGMT, InstantSource.system()),
+                identity.managers());
+        try {
+            return client.preferring(store.netmap().managerApis());
+        } catch (IOException e) {
+            return client;
+        }
     }
 
     /** Returns the managers' overlay addresses, unless the operating system has no route to them. */

@@ -39,13 +39,13 @@ public final class NetmapReceiver implements AutoCloseable {
 
     private volatile @Nullable Netmap netmap;
     private volatile @Nullable String removalReason;
-    private volatile @Nullable String quarantineReason;
+    private volatile @Nullable Exclusion exclusion;
     private volatile boolean awaitingApproval;
     private volatile Runnable relayRefreshListener = () -> {};
     private volatile Runnable onStream = () -> {};
     private volatile Consumer<ProbeInstruction> probeListener = instruction -> {};
 
-    /** @param onChange called when the netmap changes, or the node is quarantined or removed */
+    /** @param onChange called when the netmap changes, or the node is excluded or removed */
     public NetmapReceiver(
             IdentityStore.Identity identity,
             VerifiedNetmapStore netmapStore,
@@ -139,12 +139,13 @@ public final class NetmapReceiver implements AutoCloseable {
         probeListener = listener;
     }
 
-    public boolean isQuarantined() {
-        return quarantineReason != null;
+    /** Returns whether this node is quarantined or has expired. */
+    public boolean isExcluded() {
+        return exclusion != null;
     }
 
-    public @Nullable String quarantineReason() {
-        return quarantineReason;
+    public @Nullable Exclusion exclusion() {
+        return exclusion;
     }
 
     public @Nullable String removalReason() {
@@ -173,7 +174,10 @@ public final class NetmapReceiver implements AutoCloseable {
             LOGGER.log(Level.INFO, "Node was approved");
             awaitingApproval = false;
         }
-        quarantineReason = null;
+        if (isExcluded()) {
+            LOGGER.log(Level.INFO, "Node is active again; restoring its interfaces");
+            exclusion = null;
+        }
         client.setManagers(ControlPlaneClient.orderFor(identity.name(), received.managerApis()));
         client.setOverlayAddresses(NodeClientFactory.overlayApis(identity, received));
         onChange.run();
@@ -182,7 +186,7 @@ public final class NetmapReceiver implements AutoCloseable {
     private final class WatchListener implements NetmapStreamClient.Listener {
         @Override
         public String query() {
-            return netmapStore.watchQuery(isQuarantined() || awaitingApproval);
+            return netmapStore.watchQuery(isExcluded() || awaitingApproval);
         }
 
         @Override
@@ -243,14 +247,20 @@ public final class NetmapReceiver implements AutoCloseable {
             if (slug.equals(ApiProblemType.NODE_REMOVED.slug())) {
                 removalReason = NetmapStreamClient.exclusionReason(message);
                 onChange.run();
-            } else if (slug.equals(ApiProblemType.NODE_QUARANTINED.slug()) && !isQuarantined()) {
-                String reason = NetmapStreamClient.exclusionReason(message);
-                LOGGER.log(Level.WARNING, "Node is quarantined ({0}); deleting its interfaces", reason);
-                quarantineReason = reason;
-                onChange.run();
+
             } else if (slug.equals(ApiProblemType.CERTIFICATE_EXPIRED.slug())) {
                 renewer.markExpired();
+            } else {
+                Exclusion.of(slug, message)
+                        .filter(next -> !next.equals(exclusion))
+                        .ifPresent(this::exclude);
             }
+        }
+
+        private void exclude(Exclusion next) {
+            LOGGER.log(Level.WARNING, "{0}. Deleting its interfaces", next.describe("Node"));
+            exclusion = next;
+            onChange.run();
         }
     }
 }

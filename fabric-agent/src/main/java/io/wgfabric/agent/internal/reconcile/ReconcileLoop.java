@@ -12,6 +12,7 @@ import io.wgfabric.agent.internal.keys.KeyRotator;
 import io.wgfabric.agent.internal.keys.KeySelector;
 import io.wgfabric.agent.internal.keys.PresharedKeyCache;
 import io.wgfabric.agent.internal.metrics.PeerStats;
+import io.wgfabric.agent.internal.netmap.Exclusion;
 import io.wgfabric.agent.internal.netmap.NetmapReceiver;
 import io.wgfabric.agent.internal.paths.PathCoordinator;
 import io.wgfabric.agent.internal.paths.PathInput;
@@ -222,8 +223,9 @@ public final class ReconcileLoop {
         Netmap netmap = receiver.netmap();
         Member self = netmap == null ? null : netmap.member(identity.node()).orElse(null);
         try {
-            if (receiver.isQuarantined()) {
-                passFailure = "the node is quarantined or pending approval";
+            Exclusion exclusion = receiver.exclusion();
+            if (exclusion != null) {
+                passFailure = exclusion.describe("the node");
                 enforcer.deleteInterfaces();
                 gateway.tearDown();
                 scope.requestFullPass();
@@ -582,6 +584,8 @@ public final class ReconcileLoop {
      * routing rules. On a peer, the data directory is deleted too.
      */
     public void tearDown() {
+        passFailure = "the node was removed from the cluster";
+        healthFile.ifPresent(HealthFile::delete);
         try {
             paths.suspend();
             tunnel.tearDown();

@@ -16,6 +16,7 @@ import io.wgfabric.protocol.internal.SigningKeyNames;
 import io.wgfabric.protocol.internal.crypto.CaPin;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.crypto.Certificates;
+import io.wgfabric.protocol.internal.crypto.ClusterPin;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
 import io.wgfabric.protocol.internal.crypto.JoinTokenCodec;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
@@ -253,8 +254,8 @@ public final class ClusterKeyring {
         return Backup.seal(state, sealers.apply(OfflineStateLoader.viewOf(state)), now);
     }
 
-    /** Returns the public value with which a client without a token recognizes this cluster: its ID, a dot and its {@link #pin}. */
+    /** Returns the text of the {@link ClusterPin}. */
     public String clusterPin() {
-        return cluster() + "." + pin().hex();
+        return new ClusterPin(cluster(), pin()).toString();
     }
 }

@@ -229,7 +229,7 @@ public final class Netstack implements Closeable {
         NetstackConfig current = config;
         if (current.routes().isEmpty()) {
             throw new NoRouteToHostException(
-                    "The tunnel is down: this peer is quarantined, pending approval or restarting its network helper");
+                    "The tunnel is down: this peer is quarantined, expired, pending approval or restarting its network helper");
         }
         if (!current.hasRouteTo(address)) {
             throw new NoRouteToHostException("No route to " + address
@@ -279,6 +279,11 @@ public final class Netstack implements Closeable {
             }
             throw new SocketException("The network helper is unavailable: " + e.getMessage());
         }
+    }
+
+    /** Ends all connections by stopping the helper. Bound ports continue once the agent has restarted it. */
+    public void dropConnections() {
+        helper.kill();
     }
 
     public Optional<String> closeReason() {

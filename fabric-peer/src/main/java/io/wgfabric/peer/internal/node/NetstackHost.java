@@ -36,6 +36,7 @@ final class NetstackHost implements HostNetwork {
     private final AddressOwners owners = new AddressOwners();
     private volatile RouteConfig.ExitDns exitDns = RouteConfig.ExitDns.NONE;
     private volatile @Nullable Netmap applied;
+    private volatile boolean staysOpen;
     private @Nullable Netmap filtered;
 
     NetstackHost(Netstack netstack, HostSettingsStore settings) {
@@ -150,6 +151,19 @@ final class NetstackHost implements HostNetwork {
 
     @Override
     public void clear() {
+        if (staysOpen) {
+            netstack.dropConnections();
+        } else {
+            closeAfterRemoval();
+        }
+    }
+
+    /** Makes the stack outlast the removal of its node, until {@link #closeAfterRemoval}. Thread-safe. */
+    void keepOpen() {
+        staysOpen = true;
+    }
+
+    void closeAfterRemoval() {
         netstack.closeSockets("This node was removed from the cluster");
         netstack.close();
     }

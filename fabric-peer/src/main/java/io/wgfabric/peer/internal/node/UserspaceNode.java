@@ -7,6 +7,7 @@ import io.wgfabric.agent.internal.host.TunnelView;
 import io.wgfabric.agent.internal.local.AgentApi;
 import io.wgfabric.agent.internal.membership.ClusterLeaveClient;
 import io.wgfabric.agent.internal.settings.HostSettingsStore;
+import io.wgfabric.agent.internal.system.DaemonThreads;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
@@ -17,6 +18,7 @@ import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import io.wgfabric.protocol.internal.local.LocalApiServer;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import io.wgfabric.protocol.internal.node.EnrollmentClient;
 import io.wgfabric.protocol.internal.node.JoinClient;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.AtomicFiles;
@@ -48,6 +50,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class UserspaceNode implements Closeable {
     private static final Logger LOGGER = System.getLogger(UserspaceNode.class.getName());
+    private static final long INTERRUPT_INTERVAL_MILLIS = 100;
 
     private final LocalNodeStore store;
     private final DirectoryLock lock;
@@ -63,6 +66,7 @@ public final class UserspaceNode implements Closeable {
     private final CallerResolver callers;
     private final LocalApiServer localApi;
     private volatile @Nullable Agent agent;
+    private @Nullable Thread rejoiner;
     private boolean leavesOnClose;
     private boolean closed;
 
@@ -151,6 +155,58 @@ public final class UserspaceNode implements Closeable {
         AgentApi.register(localApi, agent(), store, this::tunnel);
     }
 
+    /** Makes a started workload join again whenever its node is removed after an outage. Bound ports stay open. */
+    public synchronized void rejoinAfterOutage(Path idTokenFile, NodeName name, List<String> managers) {
+        host.keepOpen();
+        rejoiner = DaemonThreads.create(() -> rejoinUntilClosed(idTokenFile, name, managers), "fabric-rejoin");
+        rejoiner.start();
+    }
+
+    private void rejoinUntilClosed(Path idTokenFile, NodeName name, List<String> managers) {
+        try {
+            while (agent().awaitRemoval().isPresent()
+                    && agent().rejoinClient().isPresent()
+                    && netstack.closeReason().isEmpty()) {
+                EnrollmentClient client = agent().rejoinClient().orElseThrow().preferring(managers);
+                localApi.close();
+                agent().close();
+                var unused = client.joinWorkload(
+                        idTokenFile,
+                        /* isRejoin= */ true,
+                        EnrollmentClient.NO_TIMEOUT,
+                        message -> LOGGER.log(Level.WARNING, message),
+                        token -> join(token, name, null, managers, null));
+                start(managers);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (IOException | RuntimeException e) {
+            LOGGER.log(
+                    Thread.currentThread().isInterrupted() ? Level.DEBUG : Level.ERROR,
+                    "Cannot join the cluster again",
+                    e);
+        }
+        if (netstack.closeReason().isEmpty()) {
+            host.closeAfterRemoval();
+        }
+    }
+
+    /** Waits even if this thread is interrupted, because a join in progress could otherwise start another agent. */
+    private static void stop(Thread thread) {
+        boolean interrupted = false;
+        while (thread.isAlive()) {
+            thread.interrupt();
+            try {
+                thread.join(INTERRUPT_INTERVAL_MILLIS);
+            } catch (InterruptedException e) {
+                interrupted = true;
+            }
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
     public Agent agent() {
         return Objects.requireNonNull(agent, "the node is not started");
     }
@@ -213,9 +269,10 @@ public final class UserspaceNode implements Closeable {
         closed = true;
         try (lock;
                 reservations) {
-            localApi.close();
             // Relayed connections need the agent to deliver their last data.
             netstack.closeSockets("The peer is closed");
+            Optional.ofNullable(rejoiner).ifPresent(UserspaceNode::stop);
+            localApi.close();
             callerCache.close();
             Optional.ofNullable(agent).ifPresent(Agent::close);
             netstack.close();

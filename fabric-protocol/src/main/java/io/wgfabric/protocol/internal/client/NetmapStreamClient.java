@@ -255,6 +255,15 @@ public final class NetmapStreamClient implements AutoCloseable {
         return message.replaceFirst("^(node \\S+ is )?(quarantined|expired|removed): ", "");
     }
 
+    /**
+     * Returns whether the reason for a removal says that the node was offline for too long. That includes a removal so
+     * long ago that the managers have forgotten its cause.
+     */
+    public static boolean isRemovalAfterOutage(String reason) {
+        return reason.matches("(node \\S+ is no longer a member of this cluster: removed: )?ephemeral node offline .*")
+                || reason.matches("node \\S+ is no longer a member of this cluster;.*");
+    }
+
     /** Aborts a read that is blocked on an unresponsive manager. */
     private void runWatchdog() {
         long delayNanos = mode.readTimeout(timing).toNanos();

@@ -20,9 +20,16 @@ public final class PinnedTrustManager extends X509ExtendedTrustManager {
     private final ClusterId cluster;
     private final Bytes pin;
     private final InstantSource clock;
+    private final String source;
     private volatile @Nullable X509Certificate pinnedCa;
 
     public PinnedTrustManager(ClusterId cluster, Bytes pin, InstantSource clock) {
+        this(cluster, pin, clock, "join token");
+    }
+
+    /** @param source what an error calls the origin of the fingerprint */
+    PinnedTrustManager(ClusterId cluster, Bytes pin, InstantSource clock, String source) {
+        this.source = source;
         this.cluster = cluster;
         this.pin = pin;
         this.clock = clock;
@@ -36,7 +43,7 @@ public final class PinnedTrustManager extends X509ExtendedTrustManager {
     private void check(X509Certificate[] chain) throws CertificateException {
         X509Certificate pinned = CaPin.find(pin, Arrays.asList(chain))
                 .orElseThrow(() -> new CertificateException(
-                        "the server and the join token belong to different clusters: their CAs do not match"));
+                        "the server and the " + source + " belong to different clusters: their CAs do not match"));
         new ClusterTrustManager(pinned, cluster, identity -> identity.role() == NodeRole.MGMT, clock)
                 .checkServerTrusted(chain, "UNKNOWN");
         pinnedCa = pinned;

@@ -119,16 +119,7 @@ public final class JoinClient {
     public static JoinResponse join(
             LocalNodeStore store, JoinOptions options, @Nullable HostCheck host, @Nullable Consumer<String> onWait)
             throws IOException {
-        if (store.hasJoined()) {
-            throw new IOException(
-                    "data directory " + store.directory() + " already belongs to a joined node; "
-                            + (options.role() == NodeRole.PEER
-                                    ? "start it with 'fabric peer run', or run 'fabric peer leave' first"
-                                    : "remove it from the cluster with 'fabric node remove', and use --data to choose another directory"));
-        }
-        if (options.role() == NodeRole.PEER) {
-            store.requireNoForeignKeys();
-        }
+        requireUnusedDirectory(store, options.role());
         JoinToken token = parseToken(options);
         ProxySettings proxies = ProxySettings.forRole(options.role());
         if (options.interfaceName() != null) {
@@ -164,6 +155,20 @@ public final class JoinClient {
                 erase(store);
             }
             throw e;
+        }
+    }
+
+    /** Fails if the data directory belongs to a node, or has the keys of another program. */
+    public static void requireUnusedDirectory(LocalNodeStore store, NodeRole role) throws IOException {
+        if (store.hasJoined()) {
+            throw new IOException(
+                    "data directory " + store.directory() + " already belongs to a joined node; "
+                            + (role == NodeRole.PEER
+                                    ? "start it with 'fabric peer run', or run 'fabric peer leave' first"
+                                    : "remove it from the cluster with 'fabric node remove', and use --data to choose another directory"));
+        }
+        if (role == NodeRole.PEER) {
+            store.requireNoForeignKeys();
         }
     }
 

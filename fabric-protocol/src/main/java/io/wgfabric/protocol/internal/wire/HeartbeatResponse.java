@@ -4,6 +4,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -48,5 +49,9 @@ public record HeartbeatResponse(
      * @param expires when the node loses access unless the user signs in again
      * @param expiresSoon whether it is time to warn the user
      */
-    public record SignInStatus(String owner, Instant expires, boolean expiresSoon) {}
+    public record SignInStatus(String owner, Instant expires, boolean expiresSoon) {
+        public String describe() {
+            return "the sign-in of " + owner + " expires at " + expires.truncatedTo(ChronoUnit.SECONDS);
+        }
+    }
 }

@@ -239,8 +239,10 @@ public final class AuthFilter {
         }
         Instant expires = certificate.getNotAfter().toInstant();
         Instant now = clock.instant();
+        // An expired node gains no access from a new certificate, but needs one to learn that it has expired.
         if (now.isAfter(expires)
-                && !now.isAfter(CertificateRenewalPolicy.renewableUntil(certificate, readmittedAt(node)))) {
+                && (node.isExpired()
+                        || !now.isAfter(CertificateRenewalPolicy.renewableUntil(certificate, readmittedAt(node))))) {
             return new ApiCallerIdentity.ExpiredNode(node, "expired at " + expires, view.stateVersion(), remoteAddress);
         }
         if (CertificateRenewalPolicy.isNotYetValid(certificate, now)) {
