@@ -1,5 +1,7 @@
 package io.wgfabric.manager.internal.rest.openapi;
 
+import io.wgfabric.api.security.UserInfo;
+import io.wgfabric.api.security.AccessItem;
 import static java.util.Map.entry;
 
 import io.wgfabric.api.TokenInfo;
@@ -33,7 +35,7 @@ import java.util.Map;
 final class SchemaNames {
     /** The types whose Java name would be ambiguous or meaningless in a flat namespace. */
     private static final Map<Class<?>, String> RENAMED = Map.ofEntries(
-            entry(Actor.Kind.class, "ActorKind"),
+            entry(AccessItem.Action.class, "RemovalAction"), entry(AccessItem.Kind.class, "AccessItemKind"), entry(Actor.Kind.class, "ActorKind"), entry(Actor.User.class, "ActingUser"),
             entry(AddressStatus.State.class, "AddressState"),
             entry(AddDeviceResponse.class, "AddedDevice"),
             entry(DnsNameInfo.class, "DnsRecord"),
@@ -61,7 +63,7 @@ final class SchemaNames {
             entry(StatusResponse.RaftInfo.class, "RaftStatus"),
             entry(TokenInfo.State.class, "TokenState"),
             entry(CreateTokenResponse.class, "CreatedToken"),
-            entry(TunnelStatus.Transport.class, "RelayTransport"));
+            entry(TunnelStatus.Transport.class, "RelayTransport"), entry(UserInfo.Status.class, "UserStatus"));
 
     private SchemaNames() {}
 
