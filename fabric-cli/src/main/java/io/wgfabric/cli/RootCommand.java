@@ -17,6 +17,7 @@ import io.wgfabric.cli.admin.NodeCommand;
 import io.wgfabric.cli.admin.OperatorCredentialCommand;
 import io.wgfabric.cli.admin.SigningKeyCommand;
 import io.wgfabric.cli.admin.TokenCommand;
+import io.wgfabric.cli.admin.UserCommand;
 import io.wgfabric.cli.doctor.DoctorCommand;
 import io.wgfabric.cli.logging.ConsoleLogging;
 import io.wgfabric.cli.output.ErrorMessageFormatter;
@@ -57,6 +58,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
     ServerCommand.class,
     TokenCommand.class,
     NodeCommand.class,
+    UserCommand.class,
     PeerCommand.class,
     AgentlessDeviceCommand.class,
     MeshSettingsCommand.class,

@@ -225,7 +225,15 @@ public final class AgentlessDeviceCommand {
         private static String table(List<NodeInfo> devices) {
             Instant now = Instant.now();
             TextTable table = new TextTable(
-                    "NAME", "STATUS", "ADDRESS", "GATEWAY", "HANDSHAKE", "RECEIVED/SENT", "ENDPOINT", "EXPIRES");
+                    "NAME",
+                    "STATUS",
+                    "ADDRESS",
+                    "GATEWAY",
+                    "HANDSHAKE",
+                    "RECEIVED/SENT",
+                    "ENDPOINT",
+                    "EXPIRES",
+                    "OWNER");
             for (NodeInfo node : TableCellFormatter.sortedByName(devices, NodeInfo::name)) {
                 DeviceState state = Objects.requireNonNull(node.device());
                 table.row(
@@ -236,7 +244,8 @@ public final class AgentlessDeviceCommand {
                         TimeFormat.formatRelative(node.lastSeen(), now),
                         NodeCommand.formatTraffic(node),
                         TableCellFormatter.text(state.endpoint()),
-                        TimeFormat.formatRelative(state.expires(), now));
+                        TimeFormat.formatRelative(NodeCommand.expiry(node), now),
+                        NodeCommand.ownerName(node));
             }
             return table.toString();
         }
@@ -270,28 +279,12 @@ public final class AgentlessDeviceCommand {
     @Command(
             name = "remove",
             aliases = "rm",
-            description = "Permanently remove an agentless WireGuard client and revoke the join token that it used.",
+            description = "Permanently remove agentless WireGuard clients. Their enrollment links stay valid.",
             footer = "  fabric device remove phone-1")
-    static final class RemoveCommand extends AbstractApiCommand {
-        @Parameters(paramLabel = "DEVICE", description = "Name or ID of the agentless device to remove.")
-        private String device = "";
-
-        @Option(names = "--keep-token", description = "Do not revoke the device's join token.")
-        private boolean keepToken;
-
-        @Mixin
-        private ConfirmationPrompt confirmation = new ConfirmationPrompt();
-
+    static final class RemoveCommand extends NodeRemovalCommand {
         @Override
         protected void run() throws IOException {
-            if (client.api().getNode(device).value().device() == null) {
-                throw new IllegalArgumentException(
-                        device + " is a peer or manager, not an agentless device; use 'fabric node remove'");
-            }
-            confirmation.require("Permanently remove device " + device + "?");
-            printer.print(
-                    client.api().removeNode(device, null, keepToken).json(),
-                    () -> "Removed device " + device + "; its configuration no longer works.\n");
+            remove(client.api(), true);
         }
     }
 

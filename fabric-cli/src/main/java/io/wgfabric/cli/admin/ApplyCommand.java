@@ -81,7 +81,7 @@ public final class ApplyCommand extends AbstractApiCommand {
         boolean shouldApply = !dryRun && !steps.isEmpty();
         List<String> files = new ArrayList<>();
         if (shouldApply) {
-            requireRetainedAdmin(desired);
+            requireRetainedAdmin(plan);
             prepareSecretsDir(steps);
             confirmation.require("Apply " + formatChangeCount(steps) + "?");
             for (int completed = 0; completed < steps.size(); completed++) {
@@ -119,18 +119,16 @@ public final class ApplyCommand extends AbstractApiCommand {
     }
 
     /** Checks that the caller will remain an admin. Losing that role would leave the file half applied. */
-    private void requireRetainedAdmin(DeclarativeClusterConfig desired) throws IOException {
+    private void requireRetainedAdmin(ConfigChangePlan plan) throws IOException {
         SessionInfo session = client.api().getSignInOptions().value().session();
         String admin = OperatorRole.ADMIN.text();
         if (session == null || !session.role().equals(admin)) {
             throw new IOException("applying a file requires the admin role; select an admin credential with --context");
         }
         String name = session.name();
-        if (session.operator() != null
-                && desired.operators() != null
-                && !admin.equals(desired.operators().get(name))) {
-            throw new IOException("applying the file would revoke " + name + ", your own credential; add '" + name
-                    + ": admin' under 'operators'");
+        if (session.operator() != null && plan.revokesOperator(name)) {
+            throw new IOException("applying the file would revoke " + name
+                    + ", your own credential; list it under 'operators' as 'fabric export' does");
         }
     }
 
@@ -160,7 +158,7 @@ public final class ApplyCommand extends AbstractApiCommand {
     private Optional<Path> execute(ConfigChangePlan.Step step) throws IOException {
         if (step instanceof ConfigChangePlan.CreateOperatorStep create) {
             var unused = OperatorCredentialCommand.create(
-                    client.api(), create.name(), create.role(), credentialFile(create));
+                    client.api(), create.name(), create.config(), credentialFile(create));
             return Optional.of(credentialFile(create));
         }
         if (step instanceof ConfigChangePlan.CreateTokenStep create) {
@@ -194,7 +192,7 @@ public final class ApplyCommand extends AbstractApiCommand {
     public static final class ExportCommand extends AbstractApiCommand {
         @Override
         protected void run() throws IOException {
-            JsonNode cluster = DeclarativeClusterConfig.toTree(new CurrentClusterConfig(client.api()).export());
+            JsonNode cluster = new CurrentClusterConfig(client.api()).export().toFileTree();
             printer.print(cluster, () -> YamlCodec.format(cluster));
         }
     }

@@ -11,6 +11,8 @@ import io.wgfabric.manager.client.FabricClientException;
 import io.wgfabric.manager.client.ManagerResponse;
 import io.wgfabric.manager.client.model.AuditEntryInfo;
 import io.wgfabric.manager.client.model.AuditPage;
+import io.wgfabric.manager.internal.rest.audit.AuditMatch;
+import io.wgfabric.manager.internal.rest.audit.AuditSearch.AuditSearchResponse;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.storage.AtomicFiles;
 import java.io.ByteArrayOutputStream;
@@ -20,8 +22,12 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -38,6 +44,7 @@ import tools.jackson.databind.node.ObjectNode;
         description = "Show the latest audit log entries: who did what, when, and with what outcome.",
         footer = {
             "  fabric audit --limit 20",
+            "  fabric audit --search alice",
             "  fabric audit --after 4711 -o json",
             "  fabric audit --follow",
             "  fabric audit --follow -o json --cursor-file audit.cursor >> audit.jsonl",
@@ -73,6 +80,13 @@ public final class AuditCommand extends AbstractApiCommand {
             description = "Maximum number of entries, from 1 to 1000. Default: 100.")
     private int limit = 100;
 
+    @Option(
+            names = "--search",
+            paramLabel = "TEXT",
+            description = "Show the latest entries that contain TEXT, such as the name of a user or node,"
+                    + " ignoring case. Searches both logs unless --nodes is set.")
+    private @Nullable String search;
+
     @Option(names = "--follow", description = "Stream new entries until interrupted. With -o json, print JSON Lines.")
     private boolean follow;
 
@@ -106,6 +120,10 @@ public final class AuditCommand extends AbstractApiCommand {
             if (cursorFile != null && !follow) {
                 throw new ParameterException(spec.commandLine(), "--cursor-file requires --follow");
             }
+            if (search != null && (verify || follow || after != null)) {
+                throw new ParameterException(
+                        spec.commandLine(), "--search cannot be combined with --after, --follow or --verify");
+            }
             if (verify && follow) {
                 throw new ParameterException(spec.commandLine(), "--follow cannot be combined with --verify");
             }
@@ -114,6 +132,8 @@ public final class AuditCommand extends AbstractApiCommand {
             verify();
         } else if (follow) {
             follow();
+        } else if (search != null) {
+            search(search);
         } else {
             list();
         }
@@ -121,7 +141,27 @@ public final class AuditCommand extends AbstractApiCommand {
 
     private void list() throws IOException {
         ManagerResponse<AuditPage> page = client.api().readAuditLog(nodeLog, after, limit);
-        printer.print(page.json().path("items"), () -> table(page.value().items(), printer.isWide()));
+        printer.print(page.json().path("items"), () -> table(page.value().items(), Map.of(), printer.isWide()));
+    }
+
+    private void search(String text) throws IOException {
+        AuditSearchResponse found =
+                client.api().searchAuditLog(text, nodeLog, limit).value();
+        List<AuditEntryInfo> entries = new ArrayList<>();
+        Map<String, String> names = new HashMap<>();
+        for (AuditMatch match : found.items()) {
+            AuditEntryInfo entry = match.entry();
+            entries.add(entry);
+            Optional.ofNullable(match.actorName())
+                    .ifPresent(name -> names.put(entry.actor().label(), name));
+            Optional.ofNullable(match.subjectName()).ifPresent(name -> names.put(entry.subject(), name));
+        }
+        Collections.reverse(entries);
+        printer.printValue(entries, () -> table(entries, names, printer.isWide()));
+        if (found.total() > entries.size()) {
+            printer.progress(
+                    "Showing the latest " + entries.size() + " of " + found.total() + " matches; see --limit.");
+        }
     }
 
     private void verify() throws IOException {
@@ -227,7 +267,8 @@ public final class AuditCommand extends AbstractApiCommand {
         printer.out().flush();
     }
 
-    static String table(List<AuditEntryInfo> entries, boolean wide) {
+    /** Formats entries, replacing the IDs of actors and subjects with the given names. */
+    private static String table(List<AuditEntryInfo> entries, Map<String, String> names, boolean wide) {
         List<String> header =
                 new ArrayList<>(List.of("NUMBER", "TIME", "ACTOR", "SOURCE", "ACTION", "SUBJECT", "OUTCOME", "DETAIL"));
         if (wide) {
@@ -235,9 +276,10 @@ public final class AuditCommand extends AbstractApiCommand {
         }
         TextTable table = TextTable.of(header);
         for (AuditEntryInfo entry : entries) {
-            List<Object> row = new ArrayList<>(
-                    List.of(entry.number(), entry.time(), entry.actor().label()));
-            Stream.of(entry.actor().remoteAddress(), entry.action(), entry.subject(), entry.outcome(), entry.detail())
+            String actor = entry.actor().label();
+            String subject = names.getOrDefault(entry.subject(), entry.subject());
+            List<Object> row = new ArrayList<>(List.of(entry.number(), entry.time(), names.getOrDefault(actor, actor)));
+            Stream.of(entry.actor().remoteAddress(), entry.action(), subject, entry.outcome(), entry.detail())
                     .forEach(cell -> row.add(TableCellFormatter.text(cell)));
             if (wide) {
                 row.addAll(List.of(entry.revision(), entry.requestId(), TableCellFormatter.text(entry.manager())));

@@ -26,7 +26,8 @@ import picocli.CommandLine.Spec;
 /** Implements {@code fabric backup}, which downloads an encrypted copy of the cluster state. */
 @Command(
         name = "backup",
-        description = "Write an encrypted backup of the cluster state to a file. The cluster stays online.",
+        description = "Write an encrypted backup of the cluster state to a file. The cluster stays online."
+                + " Requires the role backup or admin.",
         footer = "  fabric backup fabric-$(date +%%F).backup")
 public final class BackupCommand implements Callable<Integer> {
     private static final Duration DOWNLOAD_TIMEOUT = Duration.ofMinutes(5);

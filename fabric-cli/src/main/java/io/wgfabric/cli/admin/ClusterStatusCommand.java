@@ -50,7 +50,7 @@ public final class ClusterStatusCommand extends AbstractApiCommand {
         String digestRevision = status.digestRevision() == null ? "" : " at revision " + status.digestRevision();
         appendField(out, "Digest", text(status.digest()) + digestRevision);
         appendField(out, "Pools", TableCellFormatter.join(status.pools()));
-        String counts = Stream.of("online", "suspect", "offline", "pending", "quarantined")
+        String counts = Stream.of("online", "suspect", "offline", "pending", "quarantined", "expired")
                 .map(state -> status.nodes().getOrDefault(state, 0) + " " + state)
                 .collect(Collectors.joining(", "));
         appendField(out, "Nodes", status.nodes().getOrDefault("total", 0) + ": " + counts);

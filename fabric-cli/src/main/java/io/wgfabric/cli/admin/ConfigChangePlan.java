@@ -5,6 +5,7 @@ import static io.wgfabric.cli.admin.DeclarativeClusterConfig.orEmpty;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.internal.state.DnsSettings;
+import io.wgfabric.api.internal.state.JoinRule;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.DnsName;
 import io.wgfabric.api.net.DnsRecord;
@@ -12,10 +13,10 @@ import io.wgfabric.api.net.DnsUpstream;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.policy.AccessPolicy;
-import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.cli.admin.DeclarativeClusterConfig.DnsConfig;
 import io.wgfabric.cli.admin.DeclarativeClusterConfig.MeshConfig;
 import io.wgfabric.cli.admin.DeclarativeClusterConfig.NodeConfig;
+import io.wgfabric.cli.admin.DeclarativeClusterConfig.OperatorConfig;
 import io.wgfabric.cli.admin.DeclarativeClusterConfig.TokenConfig;
 import io.wgfabric.cli.output.YamlCodec;
 import io.wgfabric.manager.client.model.NodeInfo;
@@ -25,6 +26,7 @@ import io.wgfabric.protocol.internal.codec.Json;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -36,6 +38,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
@@ -53,12 +56,13 @@ final class ConfigChangePlan {
 
     record CreateTokenStep(String text, CreateTokenRequest request) implements Step {}
 
-    record CreateOperatorStep(String text, String name, OperatorRole role) implements Step {}
+    record CreateOperatorStep(String text, String name, OperatorConfig config) implements Step {}
 
     private final CurrentClusterConfig live;
     private final List<Step> steps = new ArrayList<>();
     private final List<String> notes = new ArrayList<>();
     private final SortedSet<NodeName> unapproved = new TreeSet<>();
+    private final Set<String> revokedOperators = new HashSet<>();
     private @Nullable AccessPolicy testablePolicy;
 
     ConfigChangePlan(CurrentClusterConfig live, DeclarativeClusterConfig file) {
@@ -85,6 +89,7 @@ final class ConfigChangePlan {
         planRoutes(nodes);
         Optional.ofNullable(file.dns()).ifPresent(this::planDns);
         Optional.ofNullable(file.tokens()).ifPresent(this::planTokens);
+        Optional.ofNullable(file.joinRules()).ifPresent(this::planJoinRules);
         Optional.ofNullable(file.operators()).ifPresent(this::planOperators);
         planSignIn(file.signIn());
     }
@@ -105,6 +110,10 @@ final class ConfigChangePlan {
     /** Returns the self-chosen names that the plan grants something to. It must not be applied if there are any. */
     List<NodeName> unapprovedNames() {
         return List.copyOf(unapproved);
+    }
+
+    boolean revokesOperator(String name) {
+        return revokedOperators.contains(name);
     }
 
     private void recordGrant(String name) {
@@ -182,14 +191,29 @@ final class ConfigChangePlan {
         addRequest("~ node " + name + ": " + description, api -> request.accept(api, id));
     }
 
+    /** Plans a node's permanent tags. A temporary tag keeps its expiry, whether or not the file lists it. */
     private void planTags(String name, NodeConfig desired) {
-        SortedSet<String> tags = orEmpty(desired.tags());
-        if (!node(name).enrollment().tags().containsAll(tags)) {
+        SortedSet<String> tags = new TreeSet<>(orEmpty(desired.tags()));
+        for (String tag : CurrentClusterConfig.temporaryTags(node(name))) {
+            if (tags.remove(tag)) {
+                notes.add("tag " + tag + " of node " + name + " stays temporary; apply again once it has ended");
+            }
+        }
+        SortedSet<String> current = CurrentClusterConfig.permanentTags(node(name));
+        if (!current.containsAll(tags)) {
             recordGrant(name);
         }
-        if (!tags.equals(node(name).enrollment().tags())) {
-            addNodeUpdate(name, "tags " + tags, (api, id) -> api.setTags(id, tags));
+        if (!tags.equals(current)) {
+            addNodeUpdate(name, "tags " + tags, (api, id) -> setPermanentTags(api, id, tags));
         }
+    }
+
+    /** Reads the node again, because a temporary tag that has ended since the plan would come back permanently. */
+    private static void setPermanentTags(RestFabricClient api, String id, Set<String> permanent) {
+        NodeInfo node = api.getNode(id).value();
+        Set<String> tags = new HashSet<>(permanent);
+        tags.addAll(CurrentClusterConfig.temporaryTags(node));
+        api.setTags(id, tags, node.etag());
     }
 
     /** Plans a node's role in a hub-and-spoke network. Hubs are added before a topology change, removed after. */
@@ -333,27 +357,49 @@ final class ConfigChangePlan {
                 .replaceAll("[\":]", "");
     }
 
-    /** Plans the changes to operator credentials. Their role is fixed, so a role change replaces the credential. */
-    private void planOperators(SortedMap<String, String> desired) {
-        desired.forEach((name, role) -> {
-            String currentRole = live.operators.get(name);
-            if (currentRole != null && !currentRole.equals(role)) {
-                revoke(name, currentRole);
-            }
-            if (!role.equals(currentRole)) {
-                steps.add(new CreateOperatorStep(
-                        "+ operator " + name + " (" + role + ")", name, OperatorRole.parse(role)));
+    /** Plans the join rules as one step, because the API replaces them together. */
+    private void planJoinRules(List<JoinRule> desired) {
+        if (desired.equals(live.joinRules)) {
+            return;
+        }
+        Map<String, String> changes = new TreeMap<>();
+        live.joinRules.stream()
+                .filter(rule -> !desired.contains(rule))
+                .forEach(rule -> changes.put(rule.name(), "remove"));
+        desired.stream()
+                .filter(rule -> !live.joinRules.contains(rule))
+                .forEach(rule -> changes.put(rule.name(), changes.containsKey(rule.name()) ? "change" : "add"));
+        String summary = changes.entrySet().stream()
+                .map(change -> change.getValue() + " " + change.getKey())
+                .collect(Collectors.joining(", "));
+        addRequest("~ join rules: " + (changes.isEmpty() ? "reorder" : summary), api -> api.setJoinRules(desired));
+    }
+
+    /** Plans the changes to operator credentials. They are immutable, so a change of access replaces the credential. */
+    private void planOperators(SortedMap<String, OperatorConfig> desired) {
+        desired.forEach((name, config) -> {
+            OperatorConfig current = live.operators.get(name);
+            if (current == null || !current.grantsSameAccess(config)) {
+                if (current != null) {
+                    revoke(name, current);
+                }
+                steps.add(new CreateOperatorStep("+ operator " + name + " (" + config.summary() + ")", name, config));
+            } else if (live.expiredOperators.contains(name)) {
+                notes.add("operator " + name + " has expired; to replace it, revoke it and apply again");
+            } else if (config.description() != null && !config.equals(current)) {
+                notes.add("operator " + name + " keeps its description until the credential is replaced");
             }
         });
-        live.operators.forEach((name, role) -> {
+        live.operators.forEach((name, config) -> {
             if (!desired.containsKey(name)) {
-                revoke(name, role);
+                revoke(name, config);
             }
         });
     }
 
-    private void revoke(String name, String role) {
-        addRequest("- operator " + name + " (" + role + ")", api -> api.revokeOperator(name));
+    private void revoke(String name, OperatorConfig config) {
+        revokedOperators.add(name);
+        addRequest("- operator " + name + " (" + config.summary() + ")", api -> api.revokeOperator(name));
     }
 
     private void planPolicy(@Nullable JsonNode desired, boolean tagsChange) {

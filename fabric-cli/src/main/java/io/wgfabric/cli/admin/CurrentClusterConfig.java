@@ -3,14 +3,20 @@ package io.wgfabric.cli.admin;
 import io.wgfabric.api.TokenInfo;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.state.JoinRule;
+import io.wgfabric.api.internal.state.JoinRule.StoredJoinRule;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.PoolUsage;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.GatewaySettings;
+import io.wgfabric.api.node.TagGrant;
+import io.wgfabric.api.security.Provenance;
 import io.wgfabric.cli.admin.DeclarativeClusterConfig.DnsConfig;
 import io.wgfabric.cli.admin.DeclarativeClusterConfig.MeshConfig;
 import io.wgfabric.cli.admin.DeclarativeClusterConfig.NodeConfig;
+import io.wgfabric.cli.admin.DeclarativeClusterConfig.OperatorConfig;
 import io.wgfabric.cli.admin.DeclarativeClusterConfig.TokenConfig;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.manager.client.model.AddressAllocationInfo;
@@ -19,12 +25,16 @@ import io.wgfabric.manager.client.model.DnsResponse;
 import io.wgfabric.manager.client.model.NodeInfo;
 import io.wgfabric.manager.internal.client.RestFabricClient;
 import io.wgfabric.manager.internal.rest.messages.ApiResponses.MeshResponse;
+import io.wgfabric.manager.internal.rest.messages.OperatorInfo;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -52,7 +62,9 @@ final class CurrentClusterConfig {
     /** The currently valid join tokens by ID, newest first. */
     final Map<String, TokenConfig> tokens = new LinkedHashMap<>();
 
-    final SortedMap<String, String> operators = new TreeMap<>();
+    final List<JoinRule> joinRules;
+    final SortedMap<String, OperatorConfig> operators = new TreeMap<>();
+    final Set<String> expiredOperators = new HashSet<>();
 
     // Kept as received, so that an export omits no unknown field.
     final JsonNode policy;
@@ -85,13 +97,32 @@ final class CurrentClusterConfig {
                 settings.mtu(),
                 settings.presharedKeys());
         dns = dnsConfig(client.getDns().value());
-        client.listTokens().value().stream()
+        List<TokenInfo> allTokens = client.listTokens().value();
+        Map<TokenId, String> owners = TokenCommand.ownerNames(client, allTokens);
+        allTokens.stream()
                 .filter(token -> token.state().equals("valid"))
                 .sorted(Comparator.comparing(TokenInfo::expires).reversed())
-                .forEach(token -> tokens.put(token.id().text(), tokenConfig(token)));
-        client.listOperators().value().forEach(operator -> operators.put(operator.name(), operator.role()));
+                .forEach(token -> tokens.put(token.id().text(), tokenConfig(token, owners.get(token.id()))));
+        joinRules = client.getJoinRules().value().items().stream()
+                .map(StoredJoinRule::rule)
+                .toList();
+        client.listOperators().value().forEach(this::addOperator);
         policy = client.getPolicy().json().optional("policy").orElse(DeclarativeClusterConfig.NONE);
         signIn = client.getIdentityProvider().json().optional("provider").orElse(DeclarativeClusterConfig.NONE);
+    }
+
+    private void addOperator(OperatorInfo operator) {
+        Instant expires = operator.expires();
+        Provenance origin = operator.provenance();
+        String ttl = expires == null
+                ? null
+                : duration(Duration.between(origin.created(), expires).toSeconds());
+        operators.put(
+                operator.name(),
+                new OperatorConfig(operator.role(), operator.tags(), operator.owner(), ttl, origin.description()));
+        if (expires != null && expires.isBefore(Instant.now())) {
+            expiredOperators.add(operator.name());
+        }
     }
 
     boolean hasSignIn(JsonNode desired) {
@@ -106,7 +137,7 @@ final class CurrentClusterConfig {
                 .sorted(Comparator.comparing(TokenConfig::toString))
                 .toList();
         return new DeclarativeClusterConfig(
-                pools, reservations, mesh, customized, dns, sorted, operators, policy, signIn);
+                pools, reservations, mesh, customized, dns, sorted, joinRules, operators, policy, signIn);
     }
 
     private NodeConfig nodeConfig(NodeInfo node) {
@@ -118,7 +149,17 @@ final class CurrentClusterConfig {
                         .filter(other -> !other.equals(node))
                         .flatMap(other -> approvedRoutes(other).stream())
                         .anyMatch(other -> other.length() > 0 && other.overlaps(route)));
-        return new NodeConfig(node.enrollment().tags(), hub == isManager(node) ? null : hub, routes, sameSite);
+        return new NodeConfig(permanentTags(node), hub == isManager(node) ? null : hub, routes, sameSite);
+    }
+
+    static List<String> temporaryTags(NodeInfo node) {
+        return NodeCommand.tagGrants(node).stream().map(TagGrant::tag).toList();
+    }
+
+    static SortedSet<String> permanentTags(NodeInfo node) {
+        SortedSet<String> tags = new TreeSet<>(node.enrollment().tags());
+        tags.removeAll(temporaryTags(node));
+        return tags;
     }
 
     static boolean isManager(NodeInfo node) {
@@ -146,7 +187,7 @@ final class CurrentClusterConfig {
         return new DnsConfig(response.domain(), records, upstreams);
     }
 
-    private static TokenConfig tokenConfig(TokenInfo token) {
+    private static TokenConfig tokenConfig(TokenInfo token, @Nullable String owner) {
         return new TokenConfig(
                 token.role(),
                 token.uses(),
@@ -156,7 +197,9 @@ final class CurrentClusterConfig {
                 token.needsApproval(),
                 token.ephemeral(),
                 duration(token.graceSeconds()),
-                token.name());
+                token.name(),
+                owner,
+                token.provenance().description());
     }
 
     private static @Nullable String duration(@Nullable Long seconds) {

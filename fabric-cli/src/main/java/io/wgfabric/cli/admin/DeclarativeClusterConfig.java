@@ -4,6 +4,7 @@ import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.internal.state.DnsSettings;
+import io.wgfabric.api.internal.state.JoinRule;
 import io.wgfabric.api.internal.state.MeshSettings;
 import io.wgfabric.api.internal.state.Topology;
 import io.wgfabric.api.net.Address;
@@ -17,15 +18,21 @@ import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.output.YamlCodec;
 import io.wgfabric.cli.support.InputFile;
+import io.wgfabric.manager.internal.oidc.ProviderTrustManager;
+import io.wgfabric.manager.internal.oidc.WorkloadJwt;
 import io.wgfabric.manager.internal.rest.messages.ApiRequests;
 import io.wgfabric.manager.internal.rest.messages.ApiRequests.IdentityProviderSettings;
 import io.wgfabric.manager.internal.rest.routing.StrictYamlParser;
 import io.wgfabric.protocol.internal.codec.Json;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -43,7 +50,8 @@ import tools.jackson.databind.node.StringNode;
  * @param reservations reserved addresses by node name
  * @param nodes per-node settings; unlisted nodes are left unchanged
  * @param tokens the currently valid join tokens
- * @param operators roles by operator name
+ * @param joinRules the rules that admit workloads, in the order in which they are tried
+ * @param operators credentials by name
  * @param policy {@link #NONE}, or an {@link AccessPolicy}
  * @param signIn {@link #NONE}, or {@link IdentityProviderSettings}
  */
@@ -54,13 +62,15 @@ public record DeclarativeClusterConfig(
         @Nullable SortedMap<String, NodeConfig> nodes,
         @Nullable DnsConfig dns,
         @Nullable List<TokenConfig> tokens,
-        @Nullable SortedMap<String, String> operators,
+        @Nullable List<JoinRule> joinRules,
+        @Nullable SortedMap<String, OperatorConfig> operators,
         @Nullable JsonNode policy,
         @Nullable JsonNode signIn) {
     /** The YAML value that turns off a cluster setting. An empty value is rejected as a likely mistake. */
     static final JsonNode NONE = StringNode.valueOf("none");
 
     private static final int MAX_BYTES = 2 << 20;
+    private static final int MAX_INLINED_BYTES = 32 << 10;
 
     public DeclarativeClusterConfig {
         if (reservations != null) {
@@ -69,12 +79,13 @@ public record DeclarativeClusterConfig(
         if (nodes != null) {
             nodes.keySet().forEach(NodeName::parse);
         }
-        if (operators != null
-                && !operators.values().stream()
-                        .map(OperatorRole::parse)
-                        .toList()
-                        .contains(OperatorRole.ADMIN)) {
-            throw new IllegalArgumentException("at least one credential under 'operators' must be an admin");
+        if (joinRules != null
+                && joinRules.stream().map(JoinRule::name).distinct().count() < joinRules.size()) {
+            throw new IllegalArgumentException("the names under 'joinRules' must be unique");
+        }
+        if (operators != null && operators.values().stream().noneMatch(OperatorConfig::isPermanentAdmin)) {
+            throw new IllegalArgumentException(
+                    "at least one credential under 'operators' must be an admin without a ttl");
         }
     }
 
@@ -113,6 +124,7 @@ public record DeclarativeClusterConfig(
     /**
      * The desired settings of one node.
      *
+     * @param tags the permanent tags
      * @param hub null for the default: managers are hubs, other nodes are not
      * @param routes the approved subnet routes
      * @param sameSite whether other nodes may route the same subnets, for failover
@@ -167,7 +179,9 @@ public record DeclarativeClusterConfig(
             @Nullable Boolean needsApproval,
             @Nullable Boolean ephemeral,
             @Nullable String grace,
-            @Nullable NodeName name) {
+            @Nullable NodeName name,
+            @Nullable String owner,
+            @Nullable String description) {
         TokenConfig {
             role = NodeRole.parse(role) == NodeRole.MGMT ? "manager" : role;
             uses = Objects.requireNonNullElse(uses, 1);
@@ -193,9 +207,40 @@ public record DeclarativeClusterConfig(
                     needsApproval,
                     toSeconds(grace),
                     name,
-                    null,
-                    null,
+                    description,
+                    owner,
                     null);
+        }
+    }
+
+    /** An operator credential. A file may give only its role instead of an object. */
+    record OperatorConfig(
+            String role,
+            @Nullable SortedSet<String> tags,
+            @Nullable String owner,
+            @Nullable String ttl,
+            @Nullable String description) {
+        OperatorConfig {
+            tags = emptyToNull(tags);
+            ttl = normalizeDuration(ttl);
+            if (OperatorRole.parse(role) != OperatorRole.OPERATOR && tags != null) {
+                throw new IllegalArgumentException("only a credential with the role operator can be limited to tags");
+            }
+        }
+
+        boolean isPermanentAdmin() {
+            return role.equals(OperatorRole.ADMIN.text()) && ttl == null;
+        }
+
+        boolean grantsSameAccess(OperatorConfig other) {
+            return other.equals(new OperatorConfig(role, tags, owner, ttl, other.description));
+        }
+
+        String summary() {
+            return role
+                    + (tags == null ? "" : ", limited to tags " + tags)
+                    + (owner == null ? "" : ", owned by " + owner)
+                    + (ttl == null ? "" : ", valid for " + ttl);
         }
     }
 
@@ -213,7 +258,57 @@ public record DeclarativeClusterConfig(
         if (tree.has("signIn") && !tree.get("signIn").equals(NONE)) {
             tree.set("signIn", SignInSection.read(tree.get("signIn"), input));
         }
-        return YamlCodec.convert(tree, DeclarativeClusterConfig.class, file);
+        for (JsonNode rule : tree.path("joinRules")) {
+            if (rule instanceof ObjectNode fields) {
+                inline(fields, "joinRules", "jwks", input);
+                inline(fields, "joinRules", "ca", input);
+            }
+        }
+        tree.path("operators").properties().stream()
+                .filter(entry -> entry.getValue().isString())
+                .forEach(entry -> entry.setValue(tree.objectNode().set("role", entry.getValue())));
+        DeclarativeClusterConfig config = YamlCodec.convert(tree, DeclarativeClusterConfig.class, file);
+        if (config.joinRules != null) {
+            config.joinRules.forEach(rule -> validateKeys(rule, file));
+        }
+        return config;
+    }
+
+    private static void validateKeys(JoinRule rule, String file) {
+        try {
+            Optional.ofNullable(rule.jwks()).ifPresent(WorkloadJwt::parseKeys);
+            Optional.ofNullable(rule.ca()).ifPresent(ProviderTrustManager::context);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(file + ": invalid join rule " + rule.name() + ": " + e.getMessage(), e);
+        }
+    }
+
+    /** Replaces the field {@code NAMEFile}, a path relative to the configuration file, with {@code NAME}. */
+    static void inline(ObjectNode fields, String section, String name, InputFile file) throws IOException {
+        JsonNode path = fields.remove(name + "File");
+        if (path == null) {
+            return;
+        }
+        String field = file + ": " + section + "." + name + "File";
+        if (!path.isString() || fields.has(name)) {
+            throw new IllegalArgumentException(field + " must be a path, and cannot be combined with " + name);
+        }
+        Path source = file.path().resolveSibling(path.asString());
+        if (!Files.isReadable(source)) {
+            // The value is omitted in case it is the secret itself.
+            throw new IOException(field + " does not name a readable file");
+        }
+        fields.put(name, new String(new InputFile(source).read(MAX_INLINED_BYTES), StandardCharsets.UTF_8).strip());
+    }
+
+    /** Returns this configuration in the form that {@link #read} accepts. */
+    JsonNode toFileTree() {
+        JsonNode tree = toTree(this).deepCopy();
+        tree.path("operators").properties().stream()
+                .filter(entry -> entry.getValue().size() == 1)
+                .forEach(entry -> entry.setValue(entry.getValue().path("role")));
+        SignInSection.formatExpiry(tree.path("signIn"));
+        return tree;
     }
 
     static JsonNode toTree(Object value) {

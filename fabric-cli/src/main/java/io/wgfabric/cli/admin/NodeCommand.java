@@ -5,8 +5,9 @@ import static io.wgfabric.cli.output.TableCellFormatter.text;
 
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.NodeOwner;
+import io.wgfabric.api.node.TagGrant;
 import io.wgfabric.cli.output.AnsiColor;
-import io.wgfabric.cli.output.ConfirmationPrompt;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.TimeFormat;
@@ -21,11 +22,16 @@ import io.wgfabric.manager.client.model.NodeInfo.DeviceState;
 import io.wgfabric.manager.client.model.NodeInfo.HeartbeatInfo;
 import io.wgfabric.manager.client.model.NodeInfo.RoutingInfo;
 import io.wgfabric.manager.internal.client.RestFabricClient;
+import io.wgfabric.manager.internal.rest.messages.ApiResponses.NodeAccessResponse;
+import io.wgfabric.manager.internal.rest.messages.ApiResponses.RuleAccess;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -35,6 +41,7 @@ import java.util.Stack;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.IParameterPreprocessor;
@@ -58,6 +65,7 @@ import tools.jackson.databind.node.JsonNodeFactory;
 @LazySubcommands({
     NodeCommand.ListCommand.class,
     NodeCommand.ShowCommand.class,
+    NodeCommand.AccessCommand.class,
     NodeCommand.ApproveCommand.class,
     NodeCommand.QuarantineCommand.class,
     NodeCommand.ReleaseCommand.class,
@@ -74,8 +82,13 @@ public final class NodeCommand {
     @Command(
             name = "list",
             aliases = "ls",
-            description = "List all nodes.",
-            footer = {"  fabric node list", "  fabric node list --watch", "  fabric node list -o wide"})
+            description = "List all nodes, or those that match all given filters.",
+            footer = {
+                "  fabric node list",
+                "  fabric node list --watch",
+                "  fabric node list -o wide",
+                "  fabric node list --owner alice --status expired"
+            })
     static final class ListCommand extends AbstractApiCommand {
         @Mixin
         private WatchOption watchOption = new WatchOption();
@@ -88,14 +101,45 @@ public final class NodeCommand {
                 description = "Print only node names, one per line.")
         private boolean quiet;
 
+        @Option(names = "--owner", paramLabel = "USER", description = "Only nodes of the user with this name or ID.")
+        private @Nullable String owner;
+
+        @Option(names = "--tag", paramLabel = "TAG", description = "Only nodes that have this tag. Repeatable.")
+        private List<String> tags = List.of();
+
+        @Option(
+                names = "--status",
+                paramLabel = "STATUS",
+                split = ",",
+                description = "Only nodes with one of these comma-separated statuses: online, suspect, offline,"
+                        + " pending, quarantined, expired or removed.")
+        private List<NodeInfo.Status> statuses = List.of();
+
+        @Option(
+                names = "--os",
+                paramLabel = "TEXT",
+                description = "Only nodes whose operating system contains this text, ignoring case, e.g. linux.")
+        private String os = "";
+
         @Override
         protected void run() throws IOException {
             watchOption.show(
                     printer,
-                    () -> all
-                            ? client.api().listNodesIncludingRemoved()
-                            : client.api().listNodes(),
+                    () -> client.api().findNodes(all || statuses.contains(NodeInfo.Status.REMOVED), this::matches),
                     nodes -> quiet ? names(nodes) : table(nodes, printer.isWide()));
+        }
+
+        private boolean matches(NodeInfo node) {
+            NodeOwner actual = node.enrollment().owner();
+            return (owner == null
+                            || (actual != null
+                                    && List.of(actual.name(), actual.id()).contains(owner)))
+                    && node.enrollment().tags().containsAll(tags)
+                    && (statuses.isEmpty()
+                            || statuses.stream()
+                                    .map(NodeInfo.Status::text)
+                                    .anyMatch(node.lifecycle().status()::equals))
+                    && operatingSystem(node).toLowerCase(Locale.ROOT).contains(os.toLowerCase(Locale.ROOT));
         }
 
         private static String names(List<NodeInfo> nodes) {
@@ -116,7 +160,7 @@ public final class NodeCommand {
 
     @Command(
             name = "show",
-            description = "Show the details of a node.",
+            description = "Show the details of a node, including its owner, expiry and temporary tags.",
             footer = {"  fabric node show web-1", "  fabric node show web-1 -o json"})
     static final class ShowCommand extends SingleNodeCommand {
 
@@ -128,39 +172,65 @@ public final class NodeCommand {
     }
 
     @Command(
+            name = "access",
+            description = "Show who can reach a node and what it can reach, according to the access policy.",
+            footer = "  fabric node access db-1")
+    static final class AccessCommand extends SingleNodeCommand {
+        @Override
+        protected void run() throws IOException {
+            RestFabricClient api = client.api();
+            String status = api.getNode(node).value().lifecycle().status();
+            printer.print(
+                    api.getNodeAccess(node),
+                    access -> Set.of("pending", "quarantined", "expired").contains(status)
+                            ? "Node " + node + " is " + status + ", so it has no access and cannot be reached.\n"
+                            : format(access));
+        }
+
+        private String format(NodeAccessResponse access) {
+            if (!access.hasPolicy()) {
+                return "No access policy is set, so all traffic to and from node " + node + " is allowed.\n";
+            }
+            return section("Who can reach " + node, "FROM", access.inbound()) + "\n"
+                    + section("What " + node + " can reach", "TO", access.outbound());
+        }
+
+        private static String section(String title, String side, List<RuleAccess> rules) {
+            TextTable table = new TextTable("RULE", side, "PORTS", "NODES");
+            for (RuleAccess rule : rules) {
+                int unlisted = rule.nodeCount() - rule.nodes().size();
+                table.row(
+                        rule.rule(),
+                        TableCellFormatter.join(rule.selectors()),
+                        rule.ports() == null ? "all" : TableCellFormatter.join(rule.ports()),
+                        TableCellFormatter.join(rule.nodes()) + (unlisted > 0 ? " and " + unlisted + " more" : ""));
+            }
+            return title + ":\n" + (rules.isEmpty() ? "No rule allows such a connection.\n" : table);
+        }
+    }
+
+    @Command(
             name = "approve",
             description = "Admit pending nodes, or approve the names that nodes chose for themselves so that"
                     + " policies, reservations, DNS records and 'fabric apply' can refer to them.",
             footer = "  fabric node approve web-1")
-    static final class ApproveCommand extends AbstractApiCommand {
-        @Parameters(
-                paramLabel = "NODE",
-                completionCandidates = NodeNameCompleter.class,
-                arity = "1..*",
-                description = "Node names or IDs.")
-        private List<String> nodes = List.of();
-
+    static final class ApproveCommand extends NodeBatchCommand {
         @Override
         protected void run() throws IOException {
-            ArrayNode json = JsonNodeFactory.instance.arrayNode();
-            StringBuilder text = new StringBuilder();
-            for (String node : nodes) {
-                ManagerResponse<NodeInfo> response = client.api().approveNode(node);
-                json.add(response.json());
-                text.append("Approved node ").append(response.value().name()).append(".\n");
-            }
-            printer.print(nodes.size() == 1 ? json.get(0) : json, text::toString);
+            changeEach(
+                    client.api()::approveNode,
+                    (node, response) -> "Approved node " + response.value().name() + ".");
         }
     }
 
     @Command(
             name = "quarantine",
-            description = "Isolate a node by removing its key from every other node's WireGuard configuration.",
+            description = "Isolate nodes by removing their keys from every other node's WireGuard configuration.",
             footer = {
                 "  fabric node quarantine web-1 --reason \"laptop lost\"",
-                "  fabric node quarantine web-1 --reason \"suspicious traffic\" --for 2h",
+                "  fabric node quarantine web-1 web-2 --reason \"suspicious traffic\" --for 2h",
             })
-    static final class QuarantineCommand extends SingleNodeCommand {
+    static final class QuarantineCommand extends NodeBatchCommand {
 
         @Option(
                 names = "--reason",
@@ -181,22 +251,29 @@ public final class NodeCommand {
 
         @Override
         protected void run() throws IOException {
-            printer.print(client.api().quarantineNode(node, reason, duration), row -> {
-                String until = duration == null
-                        ? ""
-                        : " until " + Objects.toString(row.lifecycle().statusUntil(), "");
-                return "Quarantined node " + row.name() + until + ": " + reason + "\n";
-            });
-            rollout.report(client.api(), printer);
+            RestFabricClient api = client.api();
+            List<String> quarantined =
+                    changeEach(node -> api.quarantineNode(node, reason, duration), (node, response) -> {
+                        NodeInfo row = response.value();
+                        String until = duration == null
+                                ? ""
+                                : " until " + row.lifecycle().statusUntil();
+                        return "Quarantined node " + row.name() + until + ": " + reason;
+                    });
+            if (!quarantined.isEmpty()) {
+                rollout.report(api, printer);
+            }
         }
     }
 
-    @Command(name = "release", description = "Release a node from quarantine.", footer = "  fabric node release web-1")
-    static final class ReleaseCommand extends SingleNodeCommand {
+    @Command(name = "release", description = "Release nodes from quarantine.", footer = "  fabric node release web-1")
+    static final class ReleaseCommand extends NodeBatchCommand {
 
         @Override
         protected void run() throws IOException {
-            printer.print(client.api().releaseNode(node), row -> "Released node " + row.name() + " from quarantine.\n");
+            changeEach(
+                    client.api()::releaseNode,
+                    (node, response) -> "Released node " + response.value().name() + " from quarantine.");
         }
     }
 
@@ -307,7 +384,11 @@ public final class NodeCommand {
             name = "tag",
             description = "Show or change a node's tags, which access policies use to select nodes.",
             preprocessor = TagRemovalPreprocessor.class,
-            footer = {"  fabric node tag web-1", "  fabric node tag web-1 +web -test"})
+            footer = {
+                "  fabric node tag web-1",
+                "  fabric node tag web-1 +web -test",
+                "  fabric node tag laptop-1 +db-admin --for 2h --reason \"incident 4711\""
+            })
     static final class TagCommand extends AbstractApiCommand {
         @Parameters(index = "0", paramLabel = "NODE", description = "Node name or ID.")
         private String node = "";
@@ -319,11 +400,37 @@ public final class NodeCommand {
                 description = "Tag to add (+web) or remove (-web). Default: show the current tags.")
         private List<String> changes = List.of();
 
+        @Option(
+                names = "--for",
+                paramLabel = "DURATION",
+                converter = TimeFormat.DurationConverter.class,
+                description = "Remove the added tags after this duration, e.g. 2h, which also cuts the"
+                        + " connections that they allowed. Default: never.")
+        private @Nullable Duration duration;
+
+        @Option(
+                names = "--reason",
+                paramLabel = "TEXT",
+                description = "With --for: why the access is needed, for the audit log.")
+        private @Nullable String reason;
+
         @Override
         protected void run() throws IOException {
+            if (duration == null && reason != null) {
+                throw new IllegalArgumentException("--reason requires --for");
+            }
+            if (duration != null
+                    && (changes.isEmpty() || !changes.stream().allMatch(change -> change.startsWith("+")))) {
+                throw new IllegalArgumentException("--for requires +TAG, and cannot be combined with -TAG");
+            }
             RestFabricClient api = client.api();
             ManagerResponse<NodeInfo> response = api.getNode(node);
-            if (!changes.isEmpty()) {
+            if (duration != null) {
+                for (String change : changes) {
+                    response = api.grantTag(
+                            node, change.substring(1), duration, Objects.toString(reason, "no reason given"));
+                }
+            } else if (!changes.isEmpty()) {
                 SortedSet<String> tags =
                         new TreeSet<>(response.value().enrollment().tags());
                 for (String change : changes) {
@@ -337,10 +444,19 @@ public final class NodeCommand {
                 }
                 response = api.setTags(node, tags, response.value().etag());
             }
-            printer.print(
-                    response,
-                    row -> "Tags of node " + row.name() + ": "
-                            + TableCellFormatter.join(row.enrollment().tags()) + "\n");
+            printer.print(response, TagCommand::format);
+        }
+
+        private static String format(NodeInfo node) {
+            StringBuilder text = new StringBuilder("Tags of node " + node.name() + ": "
+                    + TableCellFormatter.join(node.enrollment().tags()) + "\n");
+            for (TagGrant grant : tagGrants(node)) {
+                text.append(
+                        "Tag " + grant.tag() + " expires at " + grant.expires().truncatedTo(ChronoUnit.SECONDS)
+                                + "; granted by " + grant.provenance().creatorName() + ": "
+                                + grant.provenance().description() + "\n");
+            }
+            return text.toString();
         }
     }
 
@@ -421,39 +537,22 @@ public final class NodeCommand {
     @Command(
             name = "remove",
             aliases = "rm",
-            description = "Permanently remove a node from the cluster and revoke the join token that it used.",
+            description = "Permanently remove nodes from the cluster and revoke the join tokens that they used.",
             footer = {
                 "  fabric node remove web-1",
                 "  fabric node remove web-1 --reason \"disk failure\" --yes",
-                "  fabric node remove web-1 --keep-token"
+                "  fabric node remove web-1 web-2 --keep-token"
             })
-    static final class RemoveCommand extends SingleNodeCommand {
-
-        @Option(
-                names = "--reason",
-                paramLabel = "TEXT",
-                description = "Reason for the removal, shown to other operators.")
-        private @Nullable String reason;
-
-        @Option(
-                names = "--keep-token",
-                description =
-                        "Do not revoke the node's join token. The removed host can rejoin if it still has the token.")
-        private boolean keepToken;
-
-        @Mixin
-        private ConfirmationPrompt confirmation = new ConfirmationPrompt();
-
+    static final class RemoveCommand extends NodeRemovalCommand {
         @Mixin
         private RolloutOption rollout = new RolloutOption();
 
         @Override
         protected void run() throws IOException {
-            confirmation.require("Permanently remove node " + node + "?");
-            printer.print(
-                    client.api().removeNode(node, reason, keepToken).json(),
-                    () -> "Removed node " + node + (keepToken ? ".\n" : " and revoked its join token.\n"));
-            rollout.report(client.api(), printer);
+            RestFabricClient api = client.api();
+            if (remove(api, false)) {
+                rollout.report(api, printer);
+            }
         }
     }
 
@@ -468,12 +567,13 @@ public final class NodeCommand {
             "APPLIED",
             "TAGS",
             "JOINED",
+            "EXPIRES",
             "RECEIVED/SENT");
 
     public static String table(List<NodeInfo> nodes, boolean wide) {
         Instant now = Instant.now();
-        List<String> header =
-                new ArrayList<>(List.of("ID", "NAME", "ROLE", "STATUS", "ADDRESSES", "LAST SEEN", "ROTATION"));
+        List<String> header = new ArrayList<>(
+                List.of("ID", "NAME", "ROLE", "STATUS", "ADDRESSES", "LAST SEEN", "ROTATION", "OWNER", "OS"));
         if (wide) {
             header.addAll(WIDE_COLUMNS);
         }
@@ -486,7 +586,9 @@ public final class NodeCommand {
                     statusCell(node),
                     TableCellFormatter.join(node.addresses()),
                     TimeFormat.formatRelative(node.lastSeen(), now),
-                    text(node.rotation())));
+                    text(node.rotation()),
+                    ownerName(node),
+                    text(operatingSystem(node))));
             if (wide) {
                 Optional<HeartbeatInfo> heartbeat = Optional.ofNullable(node.heartbeat());
                 row.addAll(List.of(
@@ -500,11 +602,35 @@ public final class NodeCommand {
                         text(heartbeat.map(HeartbeatInfo::applied).orElse(null)),
                         TableCellFormatter.join(node.enrollment().tags()),
                         TimeFormat.formatRelative(node.enrollment().joined(), now),
+                        TimeFormat.formatRelative(expiry(node), now),
                         formatTraffic(node)));
             }
             table.row(row);
         }
         return table.toString();
+    }
+
+    static String ownerName(NodeInfo node) {
+        NodeOwner owner = node.enrollment().owner();
+        return text(owner == null ? null : owner.name());
+    }
+
+    private static String operatingSystem(NodeInfo node) {
+        return Optional.ofNullable(node.heartbeat()).map(HeartbeatInfo::os).orElse("");
+    }
+
+    /** Returns when the owner's sign-in or the device's lifetime ends, whichever is first, or null for never. */
+    static @Nullable Instant expiry(NodeInfo node) {
+        return Stream.of(
+                        Optional.ofNullable(node.enrollment().owner()).map(NodeOwner::expires),
+                        Optional.ofNullable(node.device()).map(DeviceState::expires))
+                .flatMap(Optional::stream)
+                .min(Comparator.naturalOrder())
+                .orElse(null);
+    }
+
+    static List<TagGrant> tagGrants(NodeInfo node) {
+        return Objects.requireNonNullElse(node.enrollment().tagGrants(), List.of());
     }
 
     static String formatTraffic(NodeInfo node) {
@@ -530,7 +656,7 @@ public final class NodeCommand {
         return switch (status) {
             case "online" -> AnsiColor.GREEN.of(status);
             case "suspect", "pending" -> AnsiColor.YELLOW.of(status);
-            case "offline", "quarantined" -> AnsiColor.RED.of(status);
+            case "offline", "quarantined", "expired" -> AnsiColor.RED.of(status);
             default -> status;
         };
     }

@@ -1,18 +1,29 @@
 package io.wgfabric.cli.admin;
 
+import static io.wgfabric.cli.output.TableCellFormatter.text;
+
+import io.wgfabric.api.security.AccessItem;
 import io.wgfabric.api.security.OperatorRole;
+import io.wgfabric.cli.admin.DeclarativeClusterConfig.OperatorConfig;
 import io.wgfabric.cli.output.ConfirmationPrompt;
+import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TextTable;
+import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.manager.internal.client.CreatedOperatorCredential;
 import io.wgfabric.manager.internal.client.RestFabricClient;
+import io.wgfabric.manager.internal.rest.messages.OperatorInfo;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.storage.AtomicFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
@@ -54,6 +65,9 @@ public final class OperatorCredentialCommand {
             footer = {
                 "  fabric operator create alice --role operator --out alice.json",
                 "  fabric operator create dashboard --role viewer",
+                "  fabric operator create bob --role admin --owner bob --ttl 90d",
+                "  fabric operator create ci --tag runner --description \"build pipeline\"",
+                "  fabric operator create nightly --role backup",
             })
     static final class CreateCommand extends AbstractApiCommand {
         @Parameters(
@@ -63,11 +77,37 @@ public final class OperatorCredentialCommand {
 
         @Option(
                 names = "--role",
-                required = true,
                 paramLabel = "ROLE",
                 converter = RoleConverter.class,
-                description = "Role: viewer, operator or admin.")
-        private OperatorRole role = OperatorRole.VIEWER;
+                description = "Role: viewer, operator, admin, or backup (can only take backups)."
+                        + " Required without --tag.")
+        private @Nullable OperatorRole role;
+
+        @Option(
+                names = "--tag",
+                paramLabel = "TAG",
+                description = "Allow changes only to nodes and tokens that have no other tags than these."
+                        + " Repeatable. Implies --role operator. Default: no limit.")
+        private List<String> tags = List.of();
+
+        @Option(
+                names = "--ttl",
+                paramLabel = "DURATION",
+                description = "Credential lifetime, e.g. 12h or 90d. Default: no expiry.")
+        private @Nullable String ttl;
+
+        @Option(
+                names = "--owner",
+                paramLabel = "NAME",
+                description = "User who holds the credential, so that 'fabric user remove' ends it and all"
+                        + " that it has created. An unknown name creates a local user.")
+        private @Nullable String owner;
+
+        @Option(
+                names = "--description",
+                paramLabel = "TEXT",
+                description = "Purpose of the credential, shown to other operators.")
+        private @Nullable String description;
 
         @Option(
                 names = "--out",
@@ -77,10 +117,19 @@ public final class OperatorCredentialCommand {
 
         @Override
         protected void run() throws IOException {
+            if (role == null && tags.isEmpty()) {
+                throw new IllegalArgumentException("specify --role or --tag");
+            }
+            var config = new OperatorConfig(
+                    Objects.requireNonNullElse(role, OperatorRole.OPERATOR).text(),
+                    new TreeSet<>(tags),
+                    owner,
+                    ttl,
+                    description);
             if (outputFile != null && Files.exists(outputFile)) {
                 throw new IOException(outputFile + " already exists; choose another file");
             }
-            CreatedOperatorCredential created = create(client.api(), name, role, outputFile);
+            CreatedOperatorCredential created = create(client.api(), name, config, outputFile);
             ObjectNode output = JsonNodeFactory.instance.objectNode();
             output.put("id", created.id().text()).put("name", created.name()).put("role", created.role());
             String instructions;
@@ -94,7 +143,7 @@ public final class OperatorCredentialCommand {
                         "Keep " + outputFile + " secret. To use it, run: fabric context add NAME --file " + outputFile;
             }
             String summary =
-                    "Created operator " + created.name() + " (" + created.id() + ") with role " + created.role();
+                    "Created operator " + created.name() + " (" + created.id() + ") with role " + config.summary();
             printer.print(output, () -> summary + ".\n" + instructions + "\n");
         }
     }
@@ -104,8 +153,15 @@ public final class OperatorCredentialCommand {
      * write fails.
      */
     static CreatedOperatorCredential create(
-            RestFabricClient client, String name, OperatorRole role, @Nullable Path outputFile) throws IOException {
-        CreatedOperatorCredential created = client.createOperator(name, role).value();
+            RestFabricClient client, String name, OperatorConfig config, @Nullable Path outputFile) throws IOException {
+        CreatedOperatorCredential created = client.createOperator(
+                        name,
+                        OperatorRole.parse(config.role()),
+                        config.tags(),
+                        config.owner(),
+                        DeclarativeClusterConfig.toSeconds(config.ttl()),
+                        config.description())
+                .value();
         try {
             if (outputFile != null) {
                 AtomicFiles.write(outputFile, created.file().getBytes(StandardCharsets.UTF_8));
@@ -120,14 +176,27 @@ public final class OperatorCredentialCommand {
     @Command(
             name = "list",
             aliases = "ls",
-            description = "List operator credentials and their roles.",
+            description = "List operator credentials. The last use may be up to an hour out of date.",
             footer = "  fabric operator list")
     static final class ListCommand extends AbstractApiCommand {
         @Override
         protected void run() throws IOException {
             printer.print(client.api().listOperators(), operators -> {
-                TextTable table = new TextTable("ID", "NAME", "ROLE");
-                operators.forEach(operator -> table.row(operator.id(), operator.name(), operator.role()));
+                Instant now = Instant.now();
+                TextTable table = new TextTable(
+                        "ID", "NAME", "ROLE", "TAGS", "EXPIRES", "OWNER", "CREATOR", "LAST USED", "DESCRIPTION");
+                for (OperatorInfo operator : TableCellFormatter.sortedByName(operators, OperatorInfo::name)) {
+                    table.row(
+                            operator.id(),
+                            operator.name(),
+                            operator.role(),
+                            TableCellFormatter.join(DeclarativeClusterConfig.orEmpty(operator.tags())),
+                            TimeFormat.formatRelative(operator.expires(), now),
+                            text(operator.owner()),
+                            operator.provenance().creatorName(),
+                            TimeFormat.formatRelative(operator.provenance().lastUsed(), now),
+                            text(operator.provenance().description()));
+                }
                 return table.toString();
             });
         }
@@ -135,7 +204,8 @@ public final class OperatorCredentialCommand {
 
     @Command(
             name = "revoke",
-            description = "Revoke an operator credential. Takes effect immediately on all managers.",
+            description = "Revoke an operator credential. Takes effect immediately on all managers."
+                    + " What the credential has created stays valid, and is listed.",
             footer = "  fabric operator revoke alice")
     static final class RevokeCommand extends AbstractApiCommand {
         @Parameters(paramLabel = "NAME", description = "Name or ID of the operator credential to revoke.")
@@ -147,7 +217,28 @@ public final class OperatorCredentialCommand {
         @Override
         protected void run() throws IOException {
             confirmation.require("Permanently revoke the credential of " + name + "?");
-            printer.print(client.api().revokeOperator(name).json(), () -> "Revoked operator " + name + ".\n");
+            RestFabricClient api = client.api();
+            // Read first, because callers may revoke their own credential.
+            List<AccessItem> remaining = api.listCreatedByOperator(name).value();
+            String owner = api.listOperators().value().stream()
+                    .filter(operator -> name.equals(operator.name())
+                            || name.equals(operator.id().text()))
+                    .findFirst()
+                    .map(OperatorInfo::owner)
+                    .orElse(null);
+            api.revokeOperator(name);
+            printer.printValue(
+                    new RevokeResult(owner, remaining),
+                    () -> "Revoked operator " + name + ".\n"
+                            + (remaining.isEmpty()
+                                    ? ""
+                                    : "\nWhat it has created or admitted remains:\n"
+                                            + AccessItemTable.withCommands(remaining))
+                            + (owner == null
+                                    ? ""
+                                    : "\nTo end all access of its owner, run: fabric user remove " + owner + "\n"));
         }
+
+        private record RevokeResult(@Nullable String owner, List<AccessItem> remaining) {}
     }
 }

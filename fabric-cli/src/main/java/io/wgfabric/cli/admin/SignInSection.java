@@ -1,5 +1,6 @@
 package io.wgfabric.cli.admin;
 
+import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.output.YamlCodec;
 import io.wgfabric.cli.support.InputFile;
 import io.wgfabric.manager.internal.client.RestFabricClient;
@@ -7,49 +8,56 @@ import io.wgfabric.manager.internal.oidc.ProviderTrustManager;
 import io.wgfabric.manager.internal.rest.messages.ApiRequests.IdentityProviderSettings;
 import io.wgfabric.protocol.internal.codec.Json;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /** Reads the {@code signIn} section of a configuration file, and compares it with the cluster's settings. */
 final class SignInSection {
     private static final String SECRET = "clientSecret";
-    private static final int MAX_FILE_BYTES = 32 << 10;
+    private static final String EXPIRY = "expiry";
+    private static final String EXPIRY_SECONDS = "expirySeconds";
 
     private SignInSection() {}
 
     /** Returns the validated settings, with defaults and with the contents of the files that they name. */
     static JsonNode read(JsonNode section, InputFile file) throws IOException {
         if (section instanceof ObjectNode fields) {
-            inline(fields, "ca", file);
-            inline(fields, SECRET, file);
+            DeclarativeClusterConfig.inline(fields, "signIn", "ca", file);
+            DeclarativeClusterConfig.inline(fields, "signIn", SECRET, file);
+            if (fields.get("nodes") instanceof ObjectNode nodes) {
+                fields.putIfAbsent("roles", fields.objectNode());
+                parseExpiry(nodes, file);
+            }
         }
         IdentityProviderSettings settings = YamlCodec.convert(section, IdentityProviderSettings.class, file.toString());
         if (settings.ca() != null) {
             var unused = ProviderTrustManager.context(settings.ca()); // validates the certificates
         }
-        ObjectNode normalized = Json.mapper().valueToTree(IdentityProviderSettings.of(settings.provider()));
+        // Parsed from text like the cluster's settings, because an int node never equals a long node.
+        ObjectNode normalized =
+                (ObjectNode) Json.mapper().readTree(Json.write(IdentityProviderSettings.of(settings.provider())));
         return settings.clientSecret() == null ? normalized : normalized.put(SECRET, settings.clientSecret());
     }
 
-    /** Replaces the field {@code NAMEFile}, a path relative to the configuration file, with {@code NAME}. */
-    private static void inline(ObjectNode fields, String name, InputFile file) throws IOException {
-        JsonNode path = fields.remove(name + "File");
-        if (path == null) {
+    private static void parseExpiry(ObjectNode nodes, InputFile file) {
+        JsonNode expiry = nodes.remove(EXPIRY);
+        if (expiry == null) {
             return;
         }
-        String field = file + ": signIn." + name + "File";
-        if (!path.isString() || fields.has(name)) {
-            throw new IllegalArgumentException(field + " must be a path, and cannot be combined with " + name);
+        if (!expiry.isString() || nodes.has(EXPIRY_SECONDS)) {
+            throw new IllegalArgumentException(
+                    file + ": signIn.nodes.expiry must be a duration such as 30d, and cannot be combined with "
+                            + EXPIRY_SECONDS);
         }
-        Path source = file.path().resolveSibling(path.asString());
-        if (!Files.isReadable(source)) {
-            // The value is omitted in case it is the secret itself.
-            throw new IOException(field + " does not name a readable file");
+        nodes.put(EXPIRY_SECONDS, TimeFormat.parseDuration(expiry.asString()).toSeconds());
+    }
+
+    /** Replaces the API's number of seconds with a duration such as {@code 30d}. */
+    static void formatExpiry(JsonNode section) {
+        if (section.path("nodes") instanceof ObjectNode nodes) {
+            nodes.put(
+                    EXPIRY, TimeFormat.formatExact(nodes.remove(EXPIRY_SECONDS).asLong()));
         }
-        fields.put(name, new String(new InputFile(source).read(MAX_FILE_BYTES), StandardCharsets.UTF_8).strip());
     }
 
     /** Returns whether the cluster has the desired settings. Only a manager can compare the client secret. */

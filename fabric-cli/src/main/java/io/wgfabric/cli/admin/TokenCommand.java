@@ -4,7 +4,11 @@ import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.TokenInfo;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.state.JoinRule;
+import io.wgfabric.api.internal.state.JoinRule.StoredJoinRule;
 import io.wgfabric.api.net.Address;
+import io.wgfabric.api.security.UserInfo;
 import io.wgfabric.cli.output.ConfirmationPrompt;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.Terminal;
@@ -14,12 +18,17 @@ import io.wgfabric.cli.output.YamlCodec;
 import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.manager.client.model.CreateTokenResponse;
+import io.wgfabric.manager.internal.client.RestFabricClient;
 import io.wgfabric.manager.internal.devices.QrImage;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
@@ -32,7 +41,7 @@ import tools.jackson.databind.JsonNode;
 /** Implements {@code fabric token}, which manages join tokens. */
 @Command(
         name = "token",
-        description = "Create, list and revoke join tokens.",
+        description = "Create, list and revoke join tokens and enrollment links, or list join rules.",
         footer = {
             "  fabric token create --role peer",
             "  fabric token revoke t-0123456789abc",
@@ -41,7 +50,8 @@ import tools.jackson.databind.JsonNode;
     TokenCommand.CreateCommand.class,
     TokenCommand.ListCommand.class,
     TokenCommand.ShowCommand.class,
-    TokenCommand.RevokeCommand.class
+    TokenCommand.RevokeCommand.class,
+    TokenCommand.RulesCommand.class
 })
 public final class TokenCommand {
 
@@ -94,6 +104,7 @@ public final class TokenCommand {
                 "  fabric token create --role peer --ttl 7d --uses unlimited --tag site=berlin",
                 "  fabric token create --role peer --name db-1 --address 10.120.0.10",
                 "  fabric token create --role peer --uses 20 --needs-approval",
+                "  fabric token create --role device --owner alice --description \"new phone\"",
                 "  fabric token create --role peer --not-before 2026-03-01T08:00:00Z",
                 "  fabric token create --role manager",
             })
@@ -168,6 +179,27 @@ public final class TokenCommand {
                 description = "Require 'fabric node approve' for each node that joins with this token.")
         private boolean needsApproval;
 
+        @Option(
+                names = "--description",
+                paramLabel = "TEXT",
+                description = "Purpose of the token, shown to other operators.")
+        private @Nullable String description;
+
+        @Option(
+                names = "--owner",
+                paramLabel = "NAME",
+                description = "Local user who will own the joining nodes, e.g. alice. An unknown name"
+                        + " creates the user. Default: no owner.")
+        private @Nullable String owner;
+
+        @Option(
+                names = "--group",
+                paramLabel = "GROUP",
+                split = ",",
+                description = "With --owner: group of the user, e.g. staff. Repeatable. Replaces the user's"
+                        + " groups, also for existing nodes. Default: unchanged.")
+        private @Nullable List<String> groups;
+
         @Override
         protected void run() throws IOException {
             Long graceSeconds = grace == null ? null : grace.toSeconds();
@@ -183,9 +215,9 @@ public final class TokenCommand {
                     approval,
                     graceSeconds,
                     name == null ? null : new NodeName(name),
-                    null,
-                    null,
-                    null);
+                    description,
+                    owner,
+                    groups);
             printer.print(client.api().createToken(body), CreateCommand::format);
         }
 
@@ -217,12 +249,13 @@ public final class TokenCommand {
     @Command(
             name = "list",
             aliases = "ls",
-            description = "List join tokens. Their secrets are not shown.",
+            description = "List join tokens and enrollment links. Their secrets are not shown.",
             footer = {"  fabric token list", "  fabric token list -o wide"})
     static final class ListCommand extends AbstractApiCommand {
         @Override
         protected void run() throws IOException {
-            printer.print(client.api().listTokens(), tokens -> table(tokens, printer.isWide()));
+            RestFabricClient api = client.api();
+            printer.print(api.listTokens(), tokens -> table(tokens, ownerNames(api, tokens), printer.isWide()));
         }
     }
 
@@ -267,12 +300,90 @@ public final class TokenCommand {
         }
     }
 
+    @Command(
+            name = "rules",
+            description = "List the join rules, which admit workloads without a token, and print the command"
+                    + " that a workload runs. Use 'fabric apply' to change them.",
+            footer = {"  fabric token rules", "  fabric token rules -o wide"})
+    static final class RulesCommand extends AbstractApiCommand {
+        @Override
+        protected void run() throws IOException {
+            RestFabricClient api = client.api();
+            printer.print(
+                    api.getJoinRules(),
+                    rules -> rules.items().isEmpty()
+                            ? "No join rules. Add them under 'joinRules' with 'fabric apply'.\n"
+                            : format(rules.items())
+                                    + "\nRun this command in the workload:\n\n    fabric peer join --manager "
+                                    + managers(api) + " --pin " + rules.pin() + " --id-token-file FILE\n");
+        }
+
+        private static String managers(RestFabricClient api) {
+            return TableCellFormatter.join(api.getStatus().value().managers().stream()
+                    .flatMap(manager -> Stream.ofNullable(manager.api()))
+                    .sorted()
+                    .toList());
+        }
+
+        private String format(List<StoredJoinRule> rules) {
+            Instant now = Instant.now();
+            List<String> header = new ArrayList<>(List.of("NAME", "ISSUER", "SUBJECT", "TAGS", "CREATOR", "LAST USED"));
+            if (printer.isWide()) {
+                header.addAll(List.of("AUDIENCE", "CLAIMS"));
+            }
+            TextTable table = TextTable.of(header);
+            for (StoredJoinRule stored : rules) {
+                JoinRule rule = stored.rule();
+                List<Object> row = new ArrayList<>(List.of(
+                        rule.name(),
+                        rule.issuer(),
+                        TableCellFormatter.text(rule.claims().get("sub")),
+                        TableCellFormatter.join(rule.tags()),
+                        stored.provenance().creatorName(),
+                        TimeFormat.formatRelative(stored.provenance().lastUsed(), now)));
+                if (printer.isWide()) {
+                    row.addAll(List.of(
+                            rule.audience(),
+                            TableCellFormatter.join(rule.claims().entrySet())));
+                }
+                table.row(row);
+            }
+            return table.toString();
+        }
+    }
+
+    /** Returns the owner's name for each token that has one. */
+    static Map<TokenId, String> ownerNames(RestFabricClient api, List<TokenInfo> tokens) {
+        List<TokenInfo> owned =
+                tokens.stream().filter(token -> token.owner() != null).toList();
+        if (owned.isEmpty()) {
+            return Map.of();
+        }
+        Map<String, String> names =
+                api.listUsers().value().stream().collect(Collectors.toMap(UserInfo::id, UserInfo::name));
+        return owned.stream()
+                .collect(Collectors.toMap(
+                        TokenInfo::id,
+                        token -> names.getOrDefault(token.owner(), Objects.requireNonNull(token.owner()))));
+    }
+
     private static final List<String> WIDE_COLUMNS =
             List.of("CREATED", "NOT BEFORE", "ADDRESS", "EPHEMERAL", "APPROVAL", "NAME");
 
-    static String table(List<TokenInfo> tokens, boolean wide) {
+    private static String table(List<TokenInfo> tokens, Map<TokenId, String> owners, boolean wide) {
         Instant now = Instant.now();
-        List<String> header = new ArrayList<>(List.of("ID", "ROLE", "STATE", "USES", "EXPIRES", "TAGS", "NODES"));
+        List<String> header = new ArrayList<>(List.of(
+                "ID",
+                "ROLE",
+                "STATE",
+                "USES",
+                "EXPIRES",
+                "TAGS",
+                "NODES",
+                "OWNER",
+                "CREATOR",
+                "LAST USED",
+                "DESCRIPTION"));
         if (wide) {
             header.addAll(WIDE_COLUMNS);
         }
@@ -286,7 +397,11 @@ public final class TokenCommand {
                     token.used() + "/" + (uses == 0 ? "unlimited" : uses),
                     TimeFormat.formatRelative(token.expires(), now),
                     TableCellFormatter.join(token.tags()),
-                    token.nodes().size()));
+                    token.nodes().size(),
+                    TableCellFormatter.text(owners.get(token.id())),
+                    token.provenance().creatorName(),
+                    TimeFormat.formatRelative(token.provenance().lastUsed(), now),
+                    TableCellFormatter.text(token.provenance().description())));
             if (wide) {
                 row.addAll(List.of(
                         TimeFormat.formatRelative(token.created(), now),

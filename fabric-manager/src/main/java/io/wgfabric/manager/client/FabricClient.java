@@ -10,6 +10,7 @@ import io.wgfabric.api.net.PoolUsage;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.AddDeviceRequest;
 import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.security.UserInfo;
 import io.wgfabric.manager.client.model.AddDeviceResponse;
 import io.wgfabric.manager.client.model.AddressAllocationInfo;
 import io.wgfabric.manager.client.model.AuditPage;
@@ -36,15 +37,16 @@ import tools.jackson.databind.JsonNode;
 
 /**
  * Client for the REST API of a cluster, for applications outside the cluster. It has typed methods for nodes, devices,
- * tokens, addresses, the access policy, DNS and the audit log. {@link #call} reaches all other operations.
+ * users, tokens, addresses, the access policy, DNS and the audit log. {@link #call} reaches all other operations.
  *
  * <pre>{@code
  * FabricClient client = FabricClient.open(Path.of("operator.json"));
  * List<NodeInfo> nodes = client.listNodes().value();
  * }</pre>
  *
- * <p>A {@code node} parameter is a node name or ID. The {@code list} methods fetch all pages, which may be read at
- * different revisions. Reads require the viewer role and changes the operator role, unless a method says otherwise.
+ * <p>A {@code node} or {@code user} parameter is a name or an ID. The {@code list} methods fetch all pages, which may
+ * be read at different revisions. Reads require the viewer role and changes the operator role, unless a method says
+ * otherwise.
  *
  * <p><b>Errors.</b> A call fails over between managers and retries for about 6 seconds under one request ID, so it
  * takes effect at most once. Every operation throws {@link FabricClientException} if it fails; unless that
@@ -103,7 +105,7 @@ public interface FabricClient {
 
     ManagerResponse<NodeInfo> renameNode(String node, NodeName name);
 
-    /** Replaces all tags of a node. */
+    /** Replaces all tags of a node. A temporary tag that stays keeps its expiry. */
     default ManagerResponse<NodeInfo> setTags(String node, Set<String> tags) {
         return setTags(node, tags, null);
     }
@@ -115,6 +117,9 @@ public interface FabricClient {
      *     {@code precondition-failed}
      */
     ManagerResponse<NodeInfo> setTags(String node, Set<String> tags, @Nullable String ifMatch);
+
+    /** Gives a node a tag for a limited time, in whole seconds, or replaces the expiry of such a tag. */
+    ManagerResponse<NodeInfo> grantTag(String node, String tag, Duration duration, String reason);
 
     /** Sets whether a node is a hub, which forwards traffic between nodes that have no tunnel to each other. */
     ManagerResponse<NodeInfo> setHub(String node, boolean hub);
@@ -133,7 +138,7 @@ public interface FabricClient {
     ManagerResponse<NodeInfo> approveRoutes(
             String node, List<Prefix> routes, boolean sameSite, @Nullable String ifMatch);
 
-    /** Permanently removes a node. Also revokes the node's join token unless {@code keepToken} is set. */
+    /** Permanently removes a node. Also revokes its join token, unless it is a device or {@code keepToken} is set. */
     ManagerResponse<?> removeNode(String node, @Nullable String reason, boolean keepToken);
 
     /** Makes a device expire after the given time from now, in whole seconds, or never if that is null. */
@@ -144,6 +149,26 @@ public interface FabricClient {
 
     /** Adds a device (a WireGuard client without an agent). Its configuration is returned only once. */
     ManagerResponse<AddDeviceResponse> addDevice(AddDeviceRequest request);
+
+    /** Lists the users, including removed ones, ordered by ID. */
+    ManagerResponse<List<UserInfo>> listUsers();
+
+    /**
+     * Ends all access that a user owns or has created, and blocks further sign-ins. Admins only.
+     *
+     * @param keepInfrastructure whether to keep the user's join rules, and the nodes that the user has admitted but
+     *     does not own. Otherwise those nodes are quarantined, unless they are managers
+     */
+    ManagerResponse<UserInfo> removeUser(String user, boolean keepInfrastructure);
+
+    /** Lets a removed user sign in again. Nothing that was removed comes back. Admins only. */
+    ManagerResponse<UserInfo> restoreUser(String user);
+
+    /** Changes the name by which the access policy selects a user. Admins only. */
+    ManagerResponse<UserInfo> renameUser(String user, String name);
+
+    /** Replaces the groups of a user who does not come from the identity provider. */
+    ManagerResponse<UserInfo> setUserGroups(String user, Set<String> groups);
 
     /** Creates a join token. The token itself is returned only once. */
     ManagerResponse<CreateTokenResponse> createToken(CreateTokenRequest request);

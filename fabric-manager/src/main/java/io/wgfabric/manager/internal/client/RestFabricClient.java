@@ -4,6 +4,7 @@ import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.TokenInfo;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.internal.state.JoinRule;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.DnsRecord;
@@ -13,7 +14,9 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.AddDeviceRequest;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
+import io.wgfabric.api.security.AccessItem;
 import io.wgfabric.api.security.OperatorRole;
+import io.wgfabric.api.security.UserInfo;
 import io.wgfabric.core.internal.crypto.OperatorCredential;
 import io.wgfabric.core.internal.service.AgentlessDeviceMessages.DeviceImportPreview;
 import io.wgfabric.core.internal.service.AgentlessDeviceMessages.DeviceImportRequest;
@@ -36,9 +39,11 @@ import io.wgfabric.manager.client.model.ProbeResponse;
 import io.wgfabric.manager.client.model.StatusResponse;
 import io.wgfabric.manager.client.model.TokenDetails;
 import io.wgfabric.manager.client.model.TunnelInfo;
+import io.wgfabric.manager.internal.rest.audit.AuditSearch.AuditSearchResponse;
 import io.wgfabric.manager.internal.rest.messages.ApiRequests.AddDnsRecordRequest;
 import io.wgfabric.manager.internal.rest.messages.ApiRequests.AddPoolRequest;
 import io.wgfabric.manager.internal.rest.messages.ApiRequests.CreateOperatorRequest;
+import io.wgfabric.manager.internal.rest.messages.ApiRequests.GrantTagRequest;
 import io.wgfabric.manager.internal.rest.messages.ApiRequests.IdentityProviderSettings;
 import io.wgfabric.manager.internal.rest.messages.ApiRequests.MeshSettingsRequest;
 import io.wgfabric.manager.internal.rest.messages.ApiRequests.QuarantineRequest;
@@ -52,6 +57,7 @@ import io.wgfabric.manager.internal.rest.messages.ApiRequests.SetPresharedKeysRe
 import io.wgfabric.manager.internal.rest.messages.ApiRequests.SetTagsRequest;
 import io.wgfabric.manager.internal.rest.messages.ApiResponses.IdentityProviderResponse;
 import io.wgfabric.manager.internal.rest.messages.ApiResponses.MeshResponse;
+import io.wgfabric.manager.internal.rest.messages.ApiResponses.NodeAccessResponse;
 import io.wgfabric.manager.internal.rest.messages.ApiResponses.RolloutResponse;
 import io.wgfabric.manager.internal.rest.messages.ApiResponses.SealingKeyRotationResponse;
 import io.wgfabric.manager.internal.rest.messages.ApiResponses.SetTimeResponse;
@@ -62,6 +68,11 @@ import io.wgfabric.manager.internal.rest.messages.CreateOperatorResponse;
 import io.wgfabric.manager.internal.rest.messages.OperatorInfo;
 import io.wgfabric.manager.internal.rest.messages.SignInMessages.IdentityProviderHealth;
 import io.wgfabric.manager.internal.rest.messages.SigningKeyInfo;
+import io.wgfabric.manager.internal.rest.messages.UserMessages.JoinRulesResponse;
+import io.wgfabric.manager.internal.rest.messages.UserMessages.RenameUserRequest;
+import io.wgfabric.manager.internal.rest.messages.UserMessages.SetGroupsRequest;
+import io.wgfabric.manager.internal.rest.messages.UserMessages.SetJoinRulesRequest;
+import io.wgfabric.manager.internal.rest.messages.UserMessages.UserDetails;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import io.wgfabric.protocol.internal.codec.Json;
@@ -75,9 +86,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
@@ -148,6 +161,18 @@ public final class RestFabricClient implements FabricClient {
         return list("/v1/nodes?all=true", NodeInfo.class);
     }
 
+    /** Lists the nodes that match a filter. */
+    public ManagerResponse<List<NodeInfo>> findNodes(boolean includeRemoved, Predicate<NodeInfo> filter) {
+        try {
+            return list("/v1/nodes?all=" + includeRemoved, NodeInfo.class)
+                    .select(
+                            nodes -> nodes.asArray().removeIf(node -> !filter.test(decode(node, NodeInfo.class))),
+                            listOf(NodeInfo.class));
+        } catch (JacksonException e) {
+            throw unreadable(e);
+        }
+    }
+
     @Override
     public ManagerResponse<NodeInfo> getNode(String node) {
         return get(nodePath(node), NodeInfo.class);
@@ -203,6 +228,17 @@ public final class RestFabricClient implements FabricClient {
     public ManagerResponse<NodeInfo> setTags(String node, Set<String> tags, @Nullable String ifMatch) {
         return conditional(ifMatch)
                 .call("PUT", nodePath(node) + "/tags", new SetTagsRequest(new TreeSet<>(tags)), NodeInfo.class);
+    }
+
+    @Override
+    public ManagerResponse<NodeInfo> grantTag(String node, String tag, Duration duration, String reason) {
+        var request = new GrantTagRequest(tag, duration.toSeconds(), reason);
+        return call("POST", nodePath(node) + "/tag-grants", request, NodeInfo.class);
+    }
+
+    /** Returns who can reach a node, and what it can reach. */
+    public ManagerResponse<NodeAccessResponse> getNodeAccess(String node) {
+        return get(nodePath(node) + "/access", NodeAccessResponse.class);
     }
 
     @Override
@@ -264,6 +300,46 @@ public final class RestFabricClient implements FabricClient {
      */
     public ManagerResponse<GatewayList> setGateways(SetGatewaysRequest request) {
         return call("PUT", "/v1/gateways", request, GatewayList.class);
+    }
+
+    @Override
+    public ManagerResponse<List<UserInfo>> listUsers() {
+        return list("/v1/users", UserInfo.class);
+    }
+
+    @Override
+    public ManagerResponse<UserInfo> removeUser(String user, boolean keepInfrastructure) {
+        return call("DELETE", userPath(user) + "?keep-infrastructure=" + keepInfrastructure, null, UserInfo.class);
+    }
+
+    @Override
+    public ManagerResponse<UserInfo> restoreUser(String user) {
+        return call("POST", userPath(user) + "/restore", null, UserInfo.class);
+    }
+
+    @Override
+    public ManagerResponse<UserInfo> renameUser(String user, String name) {
+        return call("PUT", userPath(user) + "/name", new RenameUserRequest(name), UserInfo.class);
+    }
+
+    @Override
+    public ManagerResponse<UserInfo> setUserGroups(String user, Set<String> groups) {
+        return call("PUT", userPath(user) + "/groups", new SetGroupsRequest(new TreeSet<>(groups)), UserInfo.class);
+    }
+
+    /** Returns all that a user owns or has created, and what {@link #removeUser} would do to it. */
+    public ManagerResponse<UserDetails> getUser(String user, boolean keepInfrastructure) {
+        return get(userPath(user) + "?keep-infrastructure=" + keepInfrastructure, UserDetails.class);
+    }
+
+    /** Returns the rules that admit workloads, and the cluster's pin. */
+    public ManagerResponse<JoinRulesResponse> getJoinRules() {
+        return get("/v1/join-rules", JoinRulesResponse.class);
+    }
+
+    /** Replaces all join rules. Admins only. */
+    public ManagerResponse<JoinRulesResponse> setJoinRules(List<JoinRule> rules) {
+        return call("PUT", "/v1/join-rules", new SetJoinRulesRequest(rules), JoinRulesResponse.class);
     }
 
     @Override
@@ -424,9 +500,20 @@ public final class RestFabricClient implements FabricClient {
      * hash. Admins only.
      */
     public ManagerResponse<CreatedOperatorCredential> createOperator(String name, OperatorRole role) {
+        return createOperator(name, role, null, null, null, null);
+    }
+
+    /** Creates a credential with the optional settings of {@link CreateOperatorRequest}. Admins only. */
+    public ManagerResponse<CreatedOperatorCredential> createOperator(
+            String name,
+            OperatorRole role,
+            @Nullable SortedSet<String> tags,
+            @Nullable String owner,
+            @Nullable Long ttlSeconds,
+            @Nullable String description) {
         OperatorCredential credential = OperatorCredential.generate();
         CreateOperatorRequest request = new CreateOperatorRequest(
-                credential.id(), name, role.text(), credential.hash(), null, null, null, null);
+                credential.id(), name, role.text(), credential.hash(), tags, owner, ttlSeconds, description);
         return request("POST", "/v1/operators", request, JsonNode.class)
                 .select(
                         body -> body,
@@ -436,6 +523,11 @@ public final class RestFabricClient implements FabricClient {
     /** Lists the operators, ordered by ID. */
     public ManagerResponse<List<OperatorInfo>> listOperators() {
         return list("/v1/operators", OperatorInfo.class);
+    }
+
+    /** Lists what an operator credential has created that still grants access. */
+    public ManagerResponse<List<AccessItem>> listCreatedByOperator(String operator) {
+        return list("/v1/operators/" + encode(operator) + "/created", AccessItem.class);
     }
 
     /** Revokes an operator by name or ID. Admins only. */
@@ -513,6 +605,12 @@ public final class RestFabricClient implements FabricClient {
     public ManagerResponse<AuditPage> readAuditLog(boolean nodeLog, @Nullable Long after, int limit) {
         String query = "?nodes=" + nodeLog + "&limit=" + limit + (after == null ? "" : "&after=" + after);
         return get("/v1/audit" + query, AuditPage.class);
+    }
+
+    /** Returns the latest audit log entries that contain a text, ignoring case. */
+    public ManagerResponse<AuditSearchResponse> searchAuditLog(String text, boolean nodeLogOnly, int limit) {
+        String query = "?text=" + encode(text) + "&limit=" + limit + (nodeLogOnly ? "&nodes=true" : "");
+        return get("/v1/audit/search" + query, AuditSearchResponse.class);
     }
 
     @Override
@@ -603,6 +701,10 @@ public final class RestFabricClient implements FabricClient {
 
     private static String nodePath(String node) {
         return "/v1/nodes/" + encode(node);
+    }
+
+    private static String userPath(String user) {
+        return "/v1/users/" + encode(user);
     }
 
     private static String encode(String value) {

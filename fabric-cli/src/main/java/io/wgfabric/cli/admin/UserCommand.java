@@ -1,0 +1,240 @@
+package io.wgfabric.cli.admin;
+
+import static io.wgfabric.cli.output.CountFormat.pluralize;
+
+import io.wgfabric.api.security.AccessItem;
+import io.wgfabric.api.security.UserInfo;
+import io.wgfabric.cli.output.ConfirmationPrompt;
+import io.wgfabric.cli.output.TableCellFormatter;
+import io.wgfabric.cli.output.TextTable;
+import io.wgfabric.cli.output.TimeFormat;
+import io.wgfabric.cli.support.AbstractApiCommand;
+import io.wgfabric.cli.support.LazySubcommands;
+import io.wgfabric.manager.internal.client.RestFabricClient;
+import io.wgfabric.manager.internal.rest.messages.UserMessages.UserDetails;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Implements {@code fabric user}, which manages the people who own nodes or have created credentials. */
+@Command(
+        name = "user",
+        description = "List and manage users: the people who own nodes or have created credentials.",
+        footer = {"  fabric user show alice", "  fabric user remove alice"})
+@LazySubcommands({
+    UserCommand.ListCommand.class,
+    UserCommand.ShowCommand.class,
+    UserCommand.RemoveCommand.class,
+    UserCommand.RestoreCommand.class,
+    UserCommand.RenameCommand.class,
+    UserCommand.GroupsCommand.class
+})
+public final class UserCommand {
+    @Command(
+            name = "list",
+            aliases = "ls",
+            description = "List all users, including removed ones.",
+            footer = {"  fabric user list", "  fabric user list -o wide"})
+    static final class ListCommand extends AbstractApiCommand {
+        @Override
+        protected void run() throws IOException {
+            printer.print(client.api().listUsers(), this::table);
+        }
+
+        private String table(List<UserInfo> users) {
+            Instant now = Instant.now();
+            List<String> header =
+                    new ArrayList<>(List.of("NAME", "STATUS", "NODES", "GROUPS", "LAST SIGN-IN", "ISSUER"));
+            if (printer.isWide()) {
+                header.addAll(List.of("SUBJECT", "ID", "REASON"));
+            }
+            TextTable table = TextTable.of(header);
+            for (UserInfo user : TableCellFormatter.sortedByName(users, UserInfo::name)) {
+                List<Object> row = new ArrayList<>(List.of(
+                        user.name(),
+                        user.status().text(),
+                        user.nodes(),
+                        TableCellFormatter.join(user.groups()),
+                        TimeFormat.formatRelative(user.lastSignIn(), now),
+                        Objects.toString(user.issuer(), "local")));
+                if (printer.isWide()) {
+                    row.addAll(List.of(user.subject(), user.id(), TableCellFormatter.text(user.cause())));
+                }
+                table.row(row);
+            }
+            return table.toString();
+        }
+    }
+
+    /** Base class of the subcommands that act on one user. */
+    abstract static class SingleUserCommand extends AbstractApiCommand {
+        @Parameters(index = "0", paramLabel = "USER", description = "User name or ID.")
+        String user = "";
+    }
+
+    @Command(
+            name = "show",
+            description = "Show a user, and all that the user owns or has created.",
+            footer = "  fabric user show alice")
+    static final class ShowCommand extends SingleUserCommand {
+        @Override
+        protected void run() throws IOException {
+            printer.print(client.api().getUser(user, false), ShowCommand::format);
+        }
+
+        private static String format(UserDetails details) {
+            UserInfo info = details.user();
+            return String.join(
+                    "\n",
+                    "Name           " + info.name(),
+                    "ID             " + info.id(),
+                    "Issuer         " + Objects.toString(info.issuer(), "local"),
+                    "Subject        " + info.subject(),
+                    "Groups         " + TableCellFormatter.join(info.groups()),
+                    "Status         " + info.status().text() + (info.cause() == null ? "" : ": " + info.cause()),
+                    "Last sign-in   " + TimeFormat.formatRelative(info.lastSignIn(), Instant.now()),
+                    "",
+                    formatItems(details));
+        }
+    }
+
+    @Command(
+            name = "remove",
+            aliases = "rm",
+            description = {
+                "End all access that a user owns or has created. Shows a plan first.",
+                "Removes the user's nodes, tokens, credentials and join rules, and the temporary tags that the"
+                        + " user has granted. Quarantines other nodes that the user has admitted, except managers."
+                        + " Blocks further sign-ins."
+            },
+            footer = {"  fabric user remove alice --dry-run", "  fabric user remove alice --keep-infrastructure"})
+    static final class RemoveCommand extends SingleUserCommand {
+        @Option(
+                names = "--keep-infrastructure",
+                description = "Keep the user's join rules, and the nodes that the user has admitted but does"
+                        + " not own, such as servers.")
+        private boolean keepInfrastructure;
+
+        @Option(names = "--dry-run", description = "Show the plan without changing anything.")
+        private boolean dryRun;
+
+        @Mixin
+        private ConfirmationPrompt confirmation = new ConfirmationPrompt();
+
+        @Mixin
+        private RolloutOption rollout = new RolloutOption();
+
+        @Override
+        protected void run() throws IOException {
+            RestFabricClient api = client.api();
+            UserDetails plan = api.getUser(user, keepInfrastructure).value();
+            if (printer.isTable()) {
+                printer.out().println(formatItems(plan));
+                printer.out().flush();
+            }
+            warnOfUnownedCredential(api, plan);
+            if (dryRun) {
+                printer.printValue(plan, () -> "Nothing was changed.\n");
+                return;
+            }
+            confirmation.require("Remove user " + plan.user().name() + "?");
+            UserInfo removed =
+                    api.removeUser(plan.user().id(), keepInfrastructure).value();
+            printer.printValue(new UserDetails(removed, plan.items()), () -> formatResult(plan));
+            rollout.report(api, printer);
+        }
+
+        /** A credential that was created without {@code --owner} is not part of the plan, whoever holds it. */
+        private void warnOfUnownedCredential(RestFabricClient api, UserDetails plan) {
+            api.listOperators().value().stream()
+                    .filter(operator -> operator.owner() == null
+                            && operator.name().equals(plan.user().name()))
+                    .filter(operator -> plan.items().stream()
+                            .map(AccessItem::id)
+                            .noneMatch(operator.id().text()::equals))
+                    .forEach(operator -> printer.progress("Warning: the credential " + operator.name()
+                            + " has no owner and stays valid. If this user holds it, run: fabric operator revoke "
+                            + operator.id()));
+        }
+
+        private static String formatResult(UserDetails plan) {
+            StringBuilder text = new StringBuilder("Removed user " + plan.user().name() + ".\n");
+            int quarantined = itemsWith(plan, AccessItem.Action.QUARANTINE).size();
+            if (quarantined > 0) {
+                text.append("Quarantined " + pluralize(quarantined, "node")
+                        + " that the user had admitted. Check each, then run 'fabric node release' or"
+                        + " 'fabric node remove'.\n");
+            }
+            List<AccessItem> kept = itemsWith(plan, AccessItem.Action.KEEP);
+            if (!kept.isEmpty()) {
+                text.append("\nThese were kept:\n").append(AccessItemTable.withCommands(kept));
+            }
+            if (kept.stream().anyMatch(item -> item.kind() == AccessItem.Kind.CREDENTIAL)) {
+                text.append("The credential is the last admin that does not expire. Create another, then revoke it.\n");
+            }
+            return text.toString();
+        }
+
+        private static List<AccessItem> itemsWith(UserDetails plan, AccessItem.Action action) {
+            return plan.items().stream()
+                    .filter(item -> item.onRemoval() == action)
+                    .toList();
+        }
+    }
+
+    @Command(
+            name = "restore",
+            description = "Let a removed user sign in and own nodes again. Nothing that was removed comes back.",
+            footer = "  fabric user restore alice")
+    static final class RestoreCommand extends SingleUserCommand {
+        @Override
+        protected void run() throws IOException {
+            printer.print(client.api().restoreUser(user), info -> "Restored user " + info.name() + ".\n");
+        }
+    }
+
+    @Command(
+            name = "rename",
+            description = "Rename a user. The user gets the access that the policy grants to the new name.",
+            footer = "  fabric user rename alice-3f9c01ab alice")
+    static final class RenameCommand extends SingleUserCommand {
+        @Parameters(index = "1", paramLabel = "NEW_NAME", description = "New user name.")
+        private String name = "";
+
+        @Override
+        protected void run() throws IOException {
+            printer.print(
+                    client.api().renameUser(user, name), info -> "Renamed user " + user + " to " + info.name() + ".\n");
+        }
+    }
+
+    @Command(
+            name = "groups",
+            description = "Replace the groups of a local user. Other users get theirs from the identity provider.",
+            footer = {"  fabric user groups alice staff,developers", "  fabric user groups alice none"})
+    static final class GroupsCommand extends SingleUserCommand {
+        @Parameters(index = "1", paramLabel = "GROUPS", description = "Comma-separated groups, or 'none'.")
+        private String groups = "";
+
+        @Override
+        protected void run() throws IOException {
+            Set<String> names = Set.copyOf(NodeCommand.noneToEmpty(List.of(groups.split(",", -1))));
+            printer.print(
+                    client.api().setUserGroups(user, names),
+                    info -> "Groups of user " + info.name() + ": " + TableCellFormatter.join(info.groups()) + "\n");
+        }
+    }
+
+    private static String formatItems(UserDetails details) {
+        return details.items().isEmpty()
+                ? "User " + details.user().name() + " has nothing that grants access.\n"
+                : AccessItemTable.withActions(details.items());
+    }
+}
