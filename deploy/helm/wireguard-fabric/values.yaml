@@ -55,6 +55,14 @@ agent:
     tags: []
     # With an autoscaler, set this to make nodes ephemeral: they are removed after this time offline, e.g. 1h.
     grace: ""
+  # Agents join with their service account token instead of the join token above. This requires a join rule, which also
+  # sets their tags; see deploy/kubernetes/README.md.
+  serviceAccountToken:
+    enabled: false
+    # The audience of the join rule. Use one that no other service or cluster accepts.
+    audience: wireguard-fabric
+    # The public value by which agents recognize the managers, from 'fabric token rules'.
+    pin: ""
   resources:
     requests: {cpu: 20m, memory: 96Mi}
     limits: {memory: 256Mi}
@@ -72,7 +80,8 @@ dns:
 
 networkPolicy:
   enabled: true
-  # Egress rules for the OpenID Connect provider. Ports are those after Service translation. Add "to" to narrow a rule.
+  # Egress rules for the OpenID Connect provider and the issuers of join rules. Ports are those after Service
+  # translation. Add "to" to narrow a rule.
   identityProviders:
     - ports: [{port: 443}, {port: 8443}]
   # Egress rules for the Kubernetes API server.

@@ -1,5 +1,6 @@
 {{- if .Values.agent.enabled }}
 {{- $namespace := include "fabric.agentNamespace" . }}
+{{- $jwt := .Values.agent.serviceAccountToken }}
 {{- if .Values.agent.createNamespace }}
 # Agents create interfaces on the host. They have their own namespace, so that the managers' can be restricted.
 apiVersion: v1
@@ -18,8 +19,10 @@ metadata:
   namespace: {{ $namespace }}
 automountServiceAccountToken: false
 ---
+{{- if not $jwt.enabled }}
 {{ include "fabric.syncedSecret" (list . $namespace "peer-token") }}
 ---
+{{- end }}
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
@@ -37,6 +40,10 @@ spec:
     spec:
       serviceAccountName: agent
       {{- include "fabric.pod" (list . .Values.agent) | nindent 6 }}
+      {{- if $jwt.enabled }}
+      # Otherwise, the kubelet makes the token readable only by runAsUser.
+      securityContext: {fsGroup: 7443}
+      {{- end }}
       hostNetwork: true
       dnsPolicy: ClusterFirstWithHostNet
       containers:
@@ -44,7 +51,17 @@ spec:
           {{- include "fabric.image" (list . "agent") | nindent 10 }}
           terminationMessagePolicy: FallbackToLogsOnError
           env:
+            {{- if $jwt.enabled }}
+            - {name: FABRIC_ID_TOKEN_FILE, value: /run/token/token}
+            - name: FABRIC_MANAGER
+              value: managers.{{ .Release.Namespace }}.svc
+            - name: FABRIC_PIN
+              value: {{ required "agent.serviceAccountToken requires the pin from 'fabric token rules'; install a new cluster with agent.enabled=false first" $jwt.pin }}
+            # A restarted container gets the same JWT, which admits no second node.
+            - {name: FABRIC_KEEP_NODE, value: "yes"}
+            {{- else }}
             - {name: FABRIC_TOKEN_FILE, value: /run/token/token}
+            {{- end }}
             {{- if .Values.agent.hostsFile }}
             - {name: FABRIC_WRITE_HOSTS, value: "yes"}
             {{- end }}
@@ -93,7 +110,17 @@ spec:
         - name: tun
           hostPath: {path: /dev/net/tun, type: CharDevice}
         - name: token
+          {{- if $jwt.enabled }}
+          projected:
+            sources:
+              - serviceAccountToken:
+                  path: token
+                  audience: {{ quote $jwt.audience }}
+                  # The minimum that Kubernetes allows.
+                  expirationSeconds: 600
+          {{- else }}
           secret: {secretName: peer-token}
+          {{- end }}
         - name: sockets
           emptyDir: {}
         - name: tmp

@@ -126,7 +126,7 @@ spec:
             - sync-secrets
             - --managers={{ .Values.manager.replicas }}
             - --manager-token={{ .Release.Namespace }}/manager-token
-            {{- if .Values.agent.enabled }}
+            {{- if and .Values.agent.enabled (not .Values.agent.serviceAccountToken.enabled) }}
             - --peer-token={{ include "fabric.agentNamespace" . }}/peer-token
             - --ttl={{ .Values.agent.token.ttl }}
             {{- range .Values.agent.token.tags }}
@@ -140,7 +140,7 @@ spec:
             - --credential=viewer={{ .Release.Namespace }}/metrics-credential
             {{- end }}
             {{- if .Values.backup.claimName }}
-            - --credential=admin={{ .Release.Namespace }}/backup-credential
+            - --credential=backup={{ .Release.Namespace }}/backup-credential
             {{- end }}
           resources:
             requests: {cpu: 10m, memory: 64Mi}
