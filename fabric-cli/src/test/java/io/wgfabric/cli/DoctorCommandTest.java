@@ -5,10 +5,18 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.state.IdentityProvider;
+import io.wgfabric.api.security.Actor;
 import io.wgfabric.cli.doctor.DiagnosticResult;
 import io.wgfabric.cli.doctor.DiagnosticResult.Severity;
 import io.wgfabric.cli.doctor.DoctorCommand;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.InternalCommand;
+import io.wgfabric.core.internal.manager.IdentityProviderStore;
+import io.wgfabric.core.internal.service.EnrollmentService;
 import io.wgfabric.manager.internal.server.ClusterTestBase;
 import io.wgfabric.manager.internal.server.ManagerServer;
 import io.wgfabric.manager.internal.server.TestCluster;
@@ -17,7 +25,11 @@ import io.wgfabric.protocol.internal.storage.IdentityStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
@@ -165,5 +177,46 @@ class DoctorCommandTest extends ClusterTestBase {
 
         runOn("m1", 0, "node", "routes", "gw", "--approve", "192.168.7.0/24,192.168.8.0/24");
         assertLinesMatch(List.of("warn the offer to be a hub .*"), findings("gw", "routes"));
+    }
+
+    @Test
+    void reportsExpiryInsteadOfRejectedRequests() throws Exception {
+        ManagerServer manager = cluster.init("m1");
+        String issuer = "https://127.0.0.1:1";
+        var staff = new TreeSet<>(Set.of("staff"));
+        var nodes = new IdentityProvider.UserNodes(staff, 1, Duration.ofDays(30), false);
+        TestCluster.submit(
+                manager,
+                new Command.SetIdentityProvider(new IdentityProvider(
+                        issuer,
+                        "fabric",
+                        List.of("openid"),
+                        "groups",
+                        Map.of(),
+                        Duration.ofMinutes(5),
+                        null,
+                        null,
+                        null,
+                        nodes)));
+        Actor alice = Actor.user(new Actor.User(issuer, "1", "alice", null), "127.0.0.1");
+        Bytes refreshToken = new IdentityProviderStore(manager.fabric(), cluster.keyring(manager))
+                .sealRefreshToken(alice.id(), "refresh");
+        for (Command command : List.of(
+                new InternalCommand.SignInUser(alice.id(), staff, refreshToken),
+                new InternalCommand.EnrollNode(TokenId.of(1), NodeRole.PEER))) {
+            manager.fabric()
+                    .submit(alice, TestCluster.newRequestId(), command)
+                    .toCompletableFuture()
+                    .join()
+                    .orThrow();
+        }
+        String token = new EnrollmentService(manager.fabric(), cluster.keyring(manager)).sign(TokenId.of(1));
+        TestCluster.joinAsPeer(new LocalNodeStore(root.resolve("web")), "web", token);
+        TestCluster.submit(manager, new Command.SetIdentityProvider(null));
+
+        List<String> local = findings("web", "node");
+        assertLinesMatch(List.of("failed web has expired .*: fabric peer login"), local);
+        assertLinesMatch(List.of("ok .*"), findings("web", "manager"));
+        assertTrue(findings("m1", "node", "m1", "web", "tcp/22").containsAll(local));
     }
 }

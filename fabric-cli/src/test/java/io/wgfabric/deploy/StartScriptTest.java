@@ -111,4 +111,12 @@ class StartScriptTest {
         String tokenFile = tempDir.resolve("token").toString();
         assertEquals("fabric peer run with no token", output("agent", Map.of("FABRIC_TOKEN_FILE", tokenFile)));
     }
+
+    @Test
+    void workloadNeedsNoTokenAndAlwaysRunsJoin() throws Exception {
+        Map<String, String> unit = Map.of("FABRIC_TOKEN_FILE", "missing", "FABRIC_ID_TOKEN_FILE", "jwt");
+        assertEquals("fabric peer join with no token", output("agent", unit));
+        Files.writeString(tempDir.resolve("data").resolve("node.json"), "{}");
+        assertEquals("fabric peer join with no token", output("agent", unit));
+    }
 }

@@ -141,4 +141,14 @@ final class CallerTest extends ClusterTestBase {
     private static DatagramPacket packetFrom(NodeSummary node) {
         return new DatagramPacket(new byte[0], 0, node.addresses().get(0).toInetAddress(), 80);
     }
+
+    @Test
+    void ownerAndGroupsAreNotTags() throws IOException {
+        FabricPeer web =
+                fabric.addPeer(web(CreateTokenRequest.builder().owner("alice").groups("eu", "staff")));
+        assertEquals(
+                Optional.of(new RemoteNode(
+                        web.id(), web.name(), false, Set.of(), Optional.of("alice"), Set.of("eu", "staff"))),
+                db.caller(Connection.between(web, db).server()));
+    }
 }

@@ -10,6 +10,7 @@ import io.wgfabric.cli.doctor.DiagnosticResult.Severity;
 import io.wgfabric.cli.doctor.NodeHealthChecks.MtuProbeResult;
 import io.wgfabric.cli.doctor.NodeHealthChecks.PortOwner;
 import io.wgfabric.cli.doctor.NodeHealthChecks.UnderlayPath;
+import io.wgfabric.protocol.internal.wire.HeartbeatResponse.SignInStatus;
 import java.net.DatagramSocket;
 import java.net.ServerSocket;
 import java.time.Duration;
@@ -132,5 +133,16 @@ class NodeHealthChecksTest {
                 DiagnosticResult.ok("mtu", "wgf0 MTU 1420 fits eth0 MTU 1500"),
                 NodeHealthChecks.checkMtu(underlay(1420, 1500, false), new MtuProbeResult(false, false)),
                 "the probe is inconclusive if the host ignores all pings");
+    }
+
+    @Test
+    void warnsOnlyWhenTheSignInExpiresSoon() {
+        String message = "the sign-in of alice expires at 1970-01-01T00:00:00Z";
+        assertEquals(
+                DiagnosticResult.ok("owner", message),
+                NodeHealthChecks.checkSignIn(new SignInStatus("alice", Instant.EPOCH, false)));
+        assertEquals(
+                DiagnosticResult.warning("owner", message, "fabric peer login"),
+                NodeHealthChecks.checkSignIn(new SignInStatus("alice", Instant.EPOCH, true)));
     }
 }

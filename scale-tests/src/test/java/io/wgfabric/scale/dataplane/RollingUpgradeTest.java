@@ -108,7 +108,7 @@ final class RollingUpgradeTest {
                             cluster.runCliJson("status").path("featureLevel").asInt());
                     switchVersion(manager, newLauncher);
                 }
-                awaitNode(first, "os", "Linux");
+                awaitNode(first, "kernel", "Linux");
                 cluster.peers().forEach(RollingUpgradeTest::awaitNewNetmapField);
                 assertNoRejectedNetmaps();
             });
@@ -149,7 +149,7 @@ final class RollingUpgradeTest {
         Await.until(peer + " to store the new netmap field", () -> {
             String stored = TestFileUtils.read(peer.local().dataDirectory().resolve("netmap.jws"), 0);
             String base = new String(Base64.getUrlDecoder().decode(stored.split("\\.", -1)[1]), StandardCharsets.UTF_8);
-            return (base + stored).contains("\"os\":\"Linux\"");
+            return (base + stored).contains("\"kernel\":\"Linux\"");
         });
     }
 

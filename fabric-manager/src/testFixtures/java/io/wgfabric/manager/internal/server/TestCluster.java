@@ -7,10 +7,13 @@ import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.manager.ClusterKeyring;
 import io.wgfabric.manager.internal.storage.PassphraseProvider;
 import io.wgfabric.manager.internal.storage.SealingKeyFile;
 import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
+import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
+import io.wgfabric.protocol.internal.crypto.SecretCipher;
 import io.wgfabric.protocol.internal.node.AgentLauncher;
 import io.wgfabric.protocol.internal.node.JoinClient;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
@@ -191,6 +194,13 @@ public final class TestCluster implements AutoCloseable {
                 .toCompletableFuture()
                 .join()
                 .orThrow();
+    }
+
+    public ClusterKeyring keyring(ManagerServer server) throws IOException {
+        return ClusterKeyring.open(
+                server.fabric().view(),
+                new SecretCipher(sealingKey(server.settings().name())),
+                CertificateAuthority.NODE_CERT_LIFETIME);
     }
 
     public static RequestId newRequestId() {

@@ -1,8 +1,11 @@
 package io.wgfabric.protocol.internal.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.wire.KeepaliveMode;
@@ -88,5 +91,14 @@ class NetmapStreamClientTest {
                 unresponsive.accept().close();
             }
         }
+    }
+
+    @Test
+    void onlyAnOfflineOrForgottenNodeWasRemovedAfterAnOutage() {
+        String prefix = "node n-1 is no longer a member of this cluster";
+        String offline = MessageCode.EPHEMERAL_NODE_OFFLINE.with(60).toString();
+        assertTrue(NetmapStreamClient.isRemovalAfterOutage(offline));
+        assertTrue(NetmapStreamClient.isRemovalAfterOutage(prefix + "; join again with a new token"));
+        assertFalse(NetmapStreamClient.isRemovalAfterOutage(prefix + ": removed: left; join again with a new token"));
     }
 }

@@ -104,6 +104,7 @@ public enum AccessRequirement {
             return excluded(expired.node(), expired.asOf());
         }
         if (caller instanceof RemovedMember removed) {
+            // NetmapStreamClient.isRemovalAfterOutage parses this message.
             return ProblemDetails.asOf(
                     removed.asOf(),
                     403,
