@@ -68,7 +68,7 @@ class AccessibilityTest {
     }
 
     /** Saves a screenshot and returns the page's violations. */
-    private static List<String> inspect(Page page, HeadlessBrowser.DisplayProfile display, String name) {
+    static List<String> inspect(Page page, HeadlessBrowser.DisplayProfile display, String name) {
         String file = name.toLowerCase(Locale.ROOT).replace(' ', '-') + "-" + display.width()
                 + (display.dark() ? "-dark" : "") + ".png";
         page.screenshot(new Page.ScreenshotOptions()

@@ -19,6 +19,7 @@ final class BrowserTestActions {
         "Access policy",
         "Tokens",
         "Addresses",
+        "Users",
         "Operators",
         "Settings",
         "Audit log",
@@ -62,7 +63,7 @@ final class BrowserTestActions {
 
     static void openNode(Page page, String name) {
         navigate(page, "Nodes");
-        row(page, name).getByRole(AriaRole.LINK).click();
+        row(page, name).getByRole(AriaRole.LINK).first().click();
         awaitLoaded(page, name);
     }
 

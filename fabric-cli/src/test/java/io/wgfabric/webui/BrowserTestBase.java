@@ -5,7 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
+import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -14,6 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /** Gives each test a manager and a page on which an admin is signed in. A console error fails the test. */
 @Timeout(300)
@@ -40,6 +43,24 @@ abstract class BrowserTestBase {
 
     NodeId join(String name) throws IOException {
         return fabric.nodes.join(name, fabric.createToken(1));
+    }
+
+    /** Sends a request as the admin. */
+    JsonNode call(String method, String path, Object body) throws IOException {
+        return ManagerApiClientFactory.forOperator(fabric.adminFile()).call(method, path, body, JsonNode.class);
+    }
+
+    /** Joins a node that belongs to a local user in the group {@code staff}. */
+    NodeId joinAs(String owner, String name) throws IOException {
+        var request = CreateTokenRequest.builder().owner(owner).groups("staff").build();
+        return fabric.nodes.join(
+                name, call("POST", "/v1/tokens", request).path("token").asString());
+    }
+
+    /** Checks the page with axe-core, and saves a screenshot under this name. */
+    void assertAccessible(String name) {
+        var display = new HeadlessBrowser.DisplayProfile(page.viewportSize().width, page.viewportSize().height, false);
+        assertEquals(List.of(), AccessibilityTest.inspect(page, display, name));
     }
 
     void confirm(String action) {

@@ -209,7 +209,7 @@ class CommonTasksBrowserTest {
 
     private List<String> overflows() {
         List<String> overflows = new ArrayList<>();
-        for (int width : new int[] {2560, 1360, 1100, 900, 768, 360}) {
+        for (int width : new int[] {2560, 1360, 1240, 1100, 900, 768, 360}) {
             page.setViewportSize(width, 900);
             Object overflowing = page.evaluate(OVERFLOW_SCRIPT);
             if (!overflowing.equals("")) {

@@ -137,8 +137,11 @@ class DocumentationScreenshotsTest {
             for (String name : List.of("berlin-1", "berlin-2", "paris-1")) {
                 fabric.nodes.join(name, fabric.createToken(1));
             }
-            assertThat(page.locator("line.pair")).hasCount(15);
             assertThat(page.locator(".dot.online")).hasCount(6);
+            assertThat(page.locator("line.pair.relayed")).not().hasCount(0);
+            assertThat(page.locator("line.pair.idle")).hasCount(0);
+            BrowserTestActions.navigate(page, "Mesh");
+            assertThat(page.locator("line.pair")).hasCount(15);
             for (String state : List.of("idle", "direct", "relayed")) {
                 assertThat(page.locator("line.pair." + state)).not().hasCount(0);
             }

@@ -63,6 +63,65 @@ class NodePagesBrowserTest extends BrowserTestBase {
     }
 
     @Test
+    void bulkActionsApplyOnlyToSelectedNodesThatMatchTheFilters() throws Exception {
+        NodeId failing = joinAs("alice", "alice-laptop");
+        joinAs("alice", "desktop");
+        joinAs("bob", "bob-laptop");
+        navigate(page, "Nodes");
+        page.locator("#select-all").check();
+        button(page, "Tag 3 nodes").click();
+        page.locator("#added").fill("office");
+        confirm("Tag");
+        assertTexts("tbody .tags span", "office", "office", "office");
+
+        page.locator("#os").selectOption("macOS");
+        page.reload();
+        assertTexts("tbody th a", "alice-laptop", "bob-laptop");
+        page.locator("#select-all").check();
+        page.locator("#os").selectOption("");
+        page.getByLabel("Select desktop").check();
+        assertAccessible("selected nodes");
+        page.locator("#owner").selectOption("alice");
+        page.route(
+                "**/v1/nodes/" + failing,
+                route ->
+                        route.fulfill(new Route.FulfillOptions().setStatus(503).setBody("{\"detail\":\"no quorum\"}")));
+        button(page, "Remove 2 nodes").click();
+        confirm("Remove");
+        assertTexts("#dialog tbody tr > *", "alice-laptop", "no quorum");
+        confirm("Close");
+        page.locator("#owner").selectOption("");
+        assertTexts("main tbody th a", "alice-laptop", "bob-laptop", "m1");
+        assertTexts("tbody th:has(:checked) a", "alice-laptop");
+        browser.discardErrorsWithStatus(503);
+    }
+
+    @Test
+    void accessFollowsTemporaryTag() throws Exception {
+        joinAs("alice", "laptop");
+        fabric.tag(join("db-1"), "db");
+        assertThat(page.locator("main")).containsText("Every node can reach every other node");
+        fabric.setPolicy("{'rules':[{'from':['tag:oncall'],'to':['tag:db'],'ports':['tcp/5432']},"
+                + "{'from':['tag:db'],'to':['user:alice']}]}");
+        assertThat(row(page, "tag:oncall")).containsText("tcp/5432");
+        BrowserTestActions.openNode(page, "laptop");
+        assertTexts("[aria-label='Who can reach this node'] td", "tag:db", "All", "db-1");
+
+        button(page, "Grant a tag").click();
+        page.locator("#tag").fill("oncall");
+        page.locator("#duration").fill("2");
+        page.locator("#reason").fill("incident 7");
+        confirm("Grant");
+        assertTexts("[aria-label='What this node can reach'] td", "tag:db", "tcp/5432", "db-1");
+        assertTexts("td:is([data-label=Expires], [data-label=Reason])", "in 2 h", "incident 7");
+        assertAccessible("node access");
+
+        button(page, "Revoke").click();
+        confirm("Revoke");
+        assertThat(page.locator("main")).containsText("No rule allows connections from this node.");
+    }
+
+    @Test
     void sortOrderAndFocusSurviveUpdates() throws Exception {
         join("web-10");
         join("web-2");

@@ -124,6 +124,7 @@ final class SimulatedNodes implements AutoCloseable {
                 new TrafficStats(newest, oldest, MEGABYTE * (1 + name.length()) * (round + 1), MEGABYTE * (round + 2));
         String version = BuildVersion.text();
         return Heartbeat.builder(1, new Revision(1), Revision.ZERO, version, BACKEND)
+                .os(name.contains("laptop") ? "macOS" : "Linux")
                 .peers(live)
                 .traffic(traffic)
                 .tunnels(sample)

@@ -45,6 +45,16 @@ export async function get(path) {
   return JSON.parse(text);
 }
 
+/** Like get(), but returns null if the path names no object. */
+export async function find(path) {
+  try {
+    return await get(path);
+  } catch (error) {
+    if (error.status === 404 || error.status === 400) return null;
+    throw error;
+  }
+}
+
 async function exchange(method, path, headers, body) {
   const response = await send(method, path, { "Idempotency-Key": crypto.randomUUID(), ...headers }, body);
   return response.status === 204 ? null : response.json();

@@ -17,6 +17,8 @@ import * as addresses from "./addresses.js";
 import * as access from "./access.js";
 import * as routes from "./routes.js";
 import * as dns from "./dns.js";
+import * as users from "./users.js";
+import * as user from "./user.js";
 import * as operators from "./operators.js";
 import * as settings from "./settings.js";
 import * as audit from "./audit.js";
@@ -27,12 +29,15 @@ const NAVIGATION = [
   [null, { overview }],
   ["Connect", { nodes, devices, tokens }],
   ["Network", { routes, dns, addresses }],
-  ["Access control", { access, operators }],
+  ["Access control", { access, users, operators }],
   ["Monitor", { mesh, metrics, audit }],
   [null, { settings }],
 ];
 
 const VIEWS = Object.assign({}, ...NAVIGATION.map(([, views]) => views));
+
+/** The pages of single items, keyed by the view that lists them. */
+const ITEM_VIEWS = { nodes: node, users: user };
 
 /** Interval between polls of the cluster status. */
 const POLL_INTERVAL_MILLIS = 3_000;
@@ -111,12 +116,12 @@ async function handleSignOut() {
   }
 }
 
-/** Mounts the view that the fragment names: #VIEW?PARAMETERS, or #nodes/ID_OR_NAME. */
+/** Mounts the view that the fragment names: #VIEW?PARAMETERS, or #VIEW/ID_OR_NAME. */
 function route() {
   const [path, query] = location.hash.slice(1).split("?");
   const [requested, item] = path.split("/");
   const name = Object.hasOwn(VIEWS, requested) ? requested : "overview";
-  const view = name === "nodes" && item ? node : VIEWS[name];
+  const view = (item && ITEM_VIEWS[name]) || VIEWS[name];
   nav.querySelector("[aria-current]")?.removeAttribute("aria-current");
   nav.querySelector(`[href="#${name}"]`).setAttribute("aria-current", "page");
   setMenuOpen(false);
@@ -127,7 +132,7 @@ function route() {
   const setTitle = (title, ...description) => {
     if (heading.isConnected) {
       document.title = `${title} – WireGuard Fabric`;
-      render(heading, view === node && link("← All nodes", "nodes"), el("h1", {}, title), el("p", { class: "soft" }, ...description));
+      render(heading, view !== VIEWS[name] && link(`← All ${name}`, name), el("h1", {}, title), el("p", { class: "soft" }, ...description));
     }
   };
   main.replaceChildren(el("div", { class: "bar title" }, heading, toolbar), el("p", { class: "loading" }, "Loading…"), container);

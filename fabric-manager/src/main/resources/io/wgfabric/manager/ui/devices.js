@@ -3,7 +3,7 @@ import { byName, list, mutate } from "./api.js";
 import { copyable } from "./clipboard.js";
 import { runAction } from "./dialog.js";
 import { button, checkbox, count, download, el, field, form, input, nodeLink, qrCode, relativeTime, render, splitList, status } from "./dom.js";
-import { actionButtons, transfer } from "./nodes.js";
+import { actionButtons, ownerLink, transfer } from "./nodes.js";
 import { table } from "./table.js";
 
 export const title = "Devices";
@@ -58,10 +58,10 @@ export function mount(container, context) {
     async update() {
       const devices = (await list("/v1/nodes")).filter((node) => node.device).sort(byName);
       render(rows, table(count(devices.length, "device"),
-        ["Name", "Status", "Address", "Gateway", "Handshake", "Transfer", "Expires", "Actions"],
+        ["Name", "Status", "Owner", "Address", "Gateway", "Handshake", "Transfer", "Expires", "Actions"],
         devices.map((node) => [
-          () => nodeLink(node.name, node.id), status(node.status), () => copyable(node.addresses[0]), node.device.gateway ? nodeLink(node.device.gateway) : "–", relativeTime(node.lastSeen),
-          () => transfer(node.device), relativeTime(node.device.expires), () => actionButtons(node, context, { compact: true }),
+          () => nodeLink(node.name, node.id), status(node.status), () => ownerLink(node) ?? "–", () => copyable(node.addresses[0]), node.device.gateway ? nodeLink(node.device.gateway) : "–", relativeTime(node.lastSeen),
+          () => transfer(node.device), relativeTime(node.owner?.expires ?? node.device.expires), () => actionButtons(node, context, { compact: true }),
         ]), "No devices."));
     },
   };

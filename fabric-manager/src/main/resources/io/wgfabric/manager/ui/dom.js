@@ -70,6 +70,8 @@ export const link = (text, path, params) => el("a", { href: fragment(path, param
 
 export const nodeLink = (name, id = name) => link(name, `nodes/${id}`);
 
+export const userLink = (name, id = name) => link(name, `users/${id}`);
+
 export const tagList = (tags) => el("span", { class: "tags" }, ...tags.map((tag) => el("span", {}, tag)));
 
 export const twoLines = (first, second) => el("span", {}, first, second && el("small", {}, second));

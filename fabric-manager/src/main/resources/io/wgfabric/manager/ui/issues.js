@@ -12,6 +12,7 @@ function nodeIssues(node, cluster) {
   const issue = (critical, text, ...labels) => [{ critical, node, text, actions: labels }];
   const manager = cluster.managers.find((candidate) => candidate.id === node.id);
   if (node.status === "quarantined") return issue(false, [`is quarantined: ${node.cause}`], "Release", "Remove");
+  if (node.status === "expired") return issue(false, [`has expired: ${node.cause}`], "Remove");
   if (node.status === "pending") return issue(false, ["is awaiting approval"], "Approve", "Remove");
   if (manager && !ACTIVE_RAFT_ROLES.includes(manager.role)) {
     return issue(true, ["is a manager that is not participating in Raft. Start it, or remove it if its disk is lost."], "Remove");

@@ -25,8 +25,8 @@ const LEGEND = [
   ["idle", "idle (connects on demand)"], ["direct", "direct"], ["relayed", "relayed (encrypted end to end)"],
   ["via-hub", "through a hub"], ["unreachable", "unreachable"]];
 
-const legend = () => el("ul", { class: "legend", "aria-label": "Legend" },
-  ...LEGEND.map(([kind, text]) => el("li", {}, el("span", { class: `swatch ${kind}` }), text)));
+const legend = (omitIdle) => el("ul", { class: "legend", "aria-label": "Legend" },
+  ...LEGEND.filter(([kind]) => !omitIdle || kind !== "idle").map(([kind, text]) => el("li", {}, el("span", { class: `swatch ${kind}` }), text)));
 
 async function fetchAllReports() {
   const items = await list("/v1/mesh/tunnels");
@@ -52,7 +52,10 @@ function pairTable(pairs, nameOf, includesIdle) {
     includesIdle ? "No node pairs. A pair needs two active nodes that the access policy connects." : "This manager has no reports of active pairs.");
 }
 
-/** Mounts the view. graphOnly omits the tables and the node selector. */
+/** An offline node is unreachable from all others, whether or not they have traffic for it. */
+const isInUse = ({ state, a, b }) => state === "direct" || (state !== "idle" && a.status !== "offline" && b.status !== "offline");
+
+/** Mounts the view. graphOnly omits the tables, the node selector and the pairs that are not in use. */
 export function mount(container, { graphOnly }) {
   const topology = el("p", { class: "soft" });
   const select = el("select", { id: "chosen" });
@@ -108,12 +111,13 @@ export function mount(container, { graphOnly }) {
     const hasAllPairs = nodes.length <= MAX_MATRIX_NODES;
     const pairs = hasAllPairs ? allPairs(settings, nodes, reports, hidden) : selected === null ? [] : nodePairs(settings, selected, nodes, reports);
     topology.replaceChildren(`Topology: ${settings.topology}. Pre-shared keys: ${settings.presharedKeys ? "on" : "off"}. Hubs: ${[...settings.hubs].sort((a, b) => byName({ name: a }, { name: b })).join(", ") || "none"}.`);
-    const props = { nodes, pairs, selected, selectNode, nameOf, width };
+    const props = { nodes, pairs: graphOnly ? pairs.filter(isInUse) : pairs, selected, selectNode, nameOf, width };
+    const heading = graphOnly && el("div", { class: "bar" }, el("h2", {}, `Tunnels in use: ${props.pairs.length}`), link("View all pairs", "mesh"));
     if (nodes.length <= (width < NARROW_WIDTH ? MAX_RING_NODES_NARROW : MAX_RING_NODES)) {
-      render(graph, ring(props), legend(),
+      render(graph, heading, ring(props), legend(graphOnly),
         el("p", { class: "legend" }, "Filled dots are managers; circled dots are hubs. Select a node to see its pairs. Use the arrow keys to navigate."));
     } else if (hasAllPairs) {
-      render(graph, legend(), matrix(props));
+      render(graph, heading, legend(graphOnly), matrix(props));
     } else {
       render(graph, el("p", {}, `Too many nodes to display (${nodes.length}). `, link("Select a node", "mesh"), " to see its pairs."));
     }

@@ -1,9 +1,11 @@
 // The page of one node or device, including one that has been removed.
-import { byName, get, list } from "./api.js";
+import { byName, find, get, list, mutate } from "./api.js";
 import { auditTable, search } from "./audit.js";
 import { copyable, copyableList } from "./clipboard.js";
-import { count, el, formatAge, link, nodeLink, properties, relativeTime, render, status, tagList } from "./dom.js";
-import { actionButtons, describeRole, transfer } from "./nodes.js";
+import { confirmDialog, runAction } from "./dialog.js";
+import { button, count, el, field, formatAge, input, link, nodeLink, properties, relativeTime, render, select, status, tagList } from "./dom.js";
+import { creator } from "./inventory.js";
+import { actionButtons, describeRole, ownerLink, transfer } from "./nodes.js";
 import { isActive, pairClass, pathLabel } from "./pairs.js";
 import { routeTable } from "./routes.js";
 import { sortBy, table } from "./table.js";
@@ -17,11 +19,15 @@ const hostPort = (address, port) => (address.includes(":") ? `[${address}]:${por
 const details = (node) => properties("Details", [
   ["ID", copyable(node.id)],
   ["Role", describeRole(node)],
+  ["Owner", ownerLink(node)],
+  ["Groups", node.owner?.groups.length > 0 && tagList(node.owner.groups)],
+  ["Sign-in expires", node.owner?.expires && relativeTime(node.owner.expires)],
   ["Tags", node.tags.length > 0 ? tagList(node.tags) : "None"],
   ["Joined", relativeTime(node.joined)],
   ["Join token", node.token && link(node.token, "audit", { text: node.token })],
   ["Expires", node.device?.expires && relativeTime(node.device.expires)],
   ["Last seen", node.lastSeen && relativeTime(node.lastSeen)],
+  ["Operating system", node.os],
   ["Agent version", node.version && `${node.version}, feature level ${node.maxFeatureLevel}`],
   ["WireGuard", node.backend],
   ["Transfer", (node.device ?? node.traffic) && transfer(node.device ?? node.traffic)],
@@ -32,12 +38,12 @@ const addresses = (node, dns) => properties("Addresses", [
   ["DNS name", dns && copyable(`${node.name}.${dns.domain}`)],
 ]);
 
-function endpoints({ endpoints: { addresses: hosts, mainPort, reflexive }, device, services, from }) {
+function endpoints({ endpoints: { addresses: hosts, mainPort, reflexive }, device, services, remoteAddress }) {
   return properties("Endpoints", [
     ["Advertised", hosts.length > 0 ? copyableList(hosts.map((host) => hostPort(host, mainPort))) : "None (outbound only)"],
     ["Outside NAT", reflexive && copyable(reflexive.endpoint)],
     ["NAT mapping", reflexive && (reflexive.endpointIndependent ? "Endpoint-independent" : "Endpoint-dependent")],
-    ["Connects from", (device?.endpoint ?? from) && copyable(device?.endpoint ?? from)],
+    ["Connects from", (device?.endpoint ?? remoteAddress) && copyable(device?.endpoint ?? remoteAddress)],
     ["Gateway", device?.gateway && nodeLink(device.gateway)],
     ["REST API", services && copyable(services.api)],
     ["Raft", services && copyable(services.replication)],
@@ -64,13 +70,40 @@ const warnings = (node) => [node.filterError && `No packet filter: ${node.filter
   node.drift && `Configuration drift: ${node.drift}`]
   .map((text) => text && el("p", { class: "notice grave" }, text));
 
-async function findNode(idOrName) {
-  try {
-    return await get(`/v1/nodes/${encodeURIComponent(idOrName)}?all=true`);
-  } catch (error) {
-    if (error.status === 404 || error.status === 400) return null;
-    throw error;
+async function grantTag(node) {
+  const values = await confirmDialog(`Grant ${node.name} a temporary tag`, "When the time is up, the tag is removed and the connections that it allowed are cut.", "Grant", [
+    field("Tag", input("tag", { required: true })),
+    field("Duration", input("duration", { type: "number", min: "1", value: "1", required: true })),
+    field("Unit", select("unit", [["60", "minutes"], ["3600", "hours"], ["86400", "days"]], "3600")),
+    field("Reason", input("reason", { required: true, maxlength: "200" }))]);
+  return values && runAction(
+    () => mutate("POST", `/v1/nodes/${node.id}/tag-grants`, { tag: values.tag.trim(), seconds: values.duration * values.unit, reason: values.reason }), "Tag granted");
+}
+
+async function revokeTag(node, tag) {
+  const confirmed = await confirmDialog(`Revoke ${tag}?`, `${node.name} will lose the tag now.`, "Revoke", [], true);
+  return confirmed && runAction(() => mutate("PUT", `/v1/nodes/${node.id}/tags`, { tags: node.tags.filter((other) => other !== tag) }, node.etag), "Tag revoked");
+}
+
+const temporaryTags = (node, context) => [
+  el("div", { class: "bar" }, el("h2", {}, "Temporary tags"), context.canWrite && button("Grant a tag", "grant", () => grantTag(node).then(context.refresh))),
+  table("Tags that are removed automatically", ["Tag", "Expires", "Reason", "Granted by", "Actions"],
+    (node.tagGrants ?? []).map(({ tag, expires, provenance }) => [tag, relativeTime(expires), provenance.description, creator(provenance),
+      context.canWrite && button("Revoke", `revoke ${tag}`, () => revokeTag(node, tag).then(context.refresh), "danger")]), "No temporary tags.")];
+
+const matchingNodes = ({ nodes, nodeCount }) => el("span", {},
+  ...nodes.flatMap((name, index) => [index > 0 && ", ", nodeLink(name)]), nodeCount === 0 && "None", nodeCount > nodes.length && ` and ${nodeCount - nodes.length} more`);
+
+function accessTables(node, { hasPolicy, inbound, outbound }) {
+  if (!isActive(node) || !hasPolicy) {
+    return [el("p", { class: "card empty" },
+      isActive(node) ? "No access policy is set, so all traffic between this node and the others is allowed." : `This node is ${node.status}, so it can neither reach other nodes nor be reached.`)];
   }
+  const ruleTable = (caption, side, rules, emptyText) => table(caption, ["Rule", side, "Ports", "Matching nodes"],
+    rules.map((rule) => [link(`Rule ${rule.rule}`, "access"), tagList(rule.selectors), rule.ports?.join(", ") ?? "All", matchingNodes(rule)]), emptyText, { sortable: false });
+  return [
+    ruleTable("Who can reach this node", "From", inbound, "No rule allows connections to this node."),
+    ruleTable("What this node can reach", "To", outbound, "No rule allows connections from this node.")];
 }
 
 export function mount(container, context) {
@@ -78,7 +111,7 @@ export function mount(container, context) {
   let idOrName = context.item;
   return {
     async update(cluster) {
-      const node = await findNode(idOrName);
+      const node = await find(`/v1/nodes/${encodeURIComponent(idOrName)}?all=true`);
       if (node === null) {
         render(container, el("p", { class: "card empty" }, `There is no node “${idOrName}”.`));
         return;
@@ -87,14 +120,16 @@ export function mount(container, context) {
       idOrName = node.id;
       const exists = node.status !== "removed";
       const hasAgent = exists && !node.device;
-      const [history, dns, pairs] = await Promise.all([
-        search({ subject: node.id, limit: MAX_HISTORY_ENTRIES }), isActive(node) ? get("/v1/dns?custom-only=true") : null, hasAgent ? list(`/v1/nodes/${node.id}/tunnels`) : []]);
+      const [history, dns, pairs, access] = await Promise.all([
+        search({ subject: node.id, limit: MAX_HISTORY_ENTRIES }), isActive(node) ? get("/v1/dns?custom-only=true") : null, hasAgent ? list(`/v1/nodes/${node.id}/tunnels`) : [],
+        exists ? get(`/v1/nodes/${node.id}/access`) : null]);
       context.setTitle(node.name, status(node.status), " ", node.cause, " · changed ", relativeTime(node.statusSince),
         ...(node.statusUntil ? [" · ends ", relativeTime(node.statusUntil)] : []));
       render(context.toolbar, exists && actionButtons(node, context));
       render(container,
         ...warnings(node),
         el("div", { class: "columns" }, details(node), el("div", { class: "stack" }, addresses(node, dns), endpoints(node))),
+        ...(exists ? [el("h2", {}, "Access"), ...accessTables(node, access), ...temporaryTags(node, context)] : []),
         keys(node),
         ...(hasAgent ? [el("h2", {}, "Routes"), routeTable([node], cluster, context), el("h2", {}, "Peers"), peerTable(pairs)] : []),
         el("div", { class: "bar" }, el("h2", {}, "History"), link("View in audit log", "audit", { subject: node.id })),

@@ -1,32 +1,79 @@
 import { byName, list, mutate } from "./api.js";
 import { copyableList } from "./clipboard.js";
-import { confirmDialog, runAction } from "./dialog.js";
-import { button, checkbox, count, el, field, formatBytes, iconButton, input, nodeLink, relativeTime, render, roleLabel, splitList, status, tagList, twoLines } from "./dom.js";
+import { confirmDialog, runAction, showDialog } from "./dialog.js";
+import { button, checkbox, count, el, field, formatBytes, iconButton, input, nodeLink, relativeTime, render, roleLabel, select, splitList, status, tagList, twoLines, userLink } from "./dom.js";
 import { isHub } from "./pairs.js";
+import { nodeSelection } from "./selection.js";
 import { resetPagination, sortBy, table } from "./table.js";
 import { addNode } from "./tokens.js";
 
 export const title = "Nodes";
 export const description = "The managers, peers and devices in this cluster.";
 
+/** A dialog names at most this many nodes. */
+const MAX_NAMED_NODES = 20;
+
+/** The filters of the list, keyed by their URL parameter: a label, and a function that returns a node's values. */
+const FILTERS = {
+  status: ["Status", (node) => node.status],
+  owner: ["Owner", (node) => node.owner?.name ?? "(none)"],
+  tag: ["Tag", (node) => node.tags],
+  os: ["Operating system", (node) => node.os ?? "(unknown)"],
+};
+
 const nodePath = (node, suffix = "") => `/v1/nodes/${encodeURIComponent(node.id)}${suffix}`;
 
-async function quarantine(node) {
-  const values = await confirmDialog(`Quarantine ${node.name}?`, "The node will be removed from every other node’s WireGuard configuration within seconds.", "Quarantine",
-    [field("Reason", el("input", { id: "reason", name: "reason", required: true, maxlength: "200" })),
-      field("Duration in minutes (default: until released)",
-        el("input", { id: "minutes", name: "minutes", type: "number", min: "1" }))], true);
-  return values && runAction(() => mutate("POST", nodePath(node, "/quarantine"),
-    { reason: values.reason, ...(values.minutes ? { seconds: Number(values.minutes) * 60 } : {}) }),
-  `${node.name} quarantined`);
+const describeNodes = (nodes) => (nodes.length === 1 ? nodes[0].name : count(nodes.length, "node"));
+
+/**
+ * Asks for confirmation, and then calls send with each node and the form values. A failure does not stop the other nodes.
+ * @returns the nodes that were changed
+ */
+async function changeNodes(nodes, { verb, effect, outcome, inputs = [], danger = false }, send) {
+  const names = nodes.slice(0, MAX_NAMED_NODES).map((node) => node.name).join(", ") + (nodes.length > MAX_NAMED_NODES ? ` and ${nodes.length - MAX_NAMED_NODES} more` : "");
+  const values = await confirmDialog(`${verb} ${describeNodes(nodes)}?`, `${names} will ${effect}`, verb, inputs, danger);
+  if (!values) {
+    return [];
+  }
+  const changed = [];
+  const failures = [];
+  await runAction(async () => {
+    for (const node of nodes) {
+      await send(node, values).then(() => changed.push(node), (error) => failures.push([node.name, error.message]));
+    }
+    if (failures.length > 0) {
+      throw new Error(nodes.length === 1 ? failures[0][1] : `${changed.length} of ${describeNodes(nodes)} ${outcome}`);
+    }
+  }, `${describeNodes(nodes)} ${outcome}`);
+  if (failures.length > 0 && nodes.length > 1) {
+    showDialog(`Cannot ${verb.toLowerCase()} ${count(failures.length, "node")}`, (container, close) =>
+      render(container, table("These nodes are still selected", ["Node", "Error"], failures), el("div", { class: "row" }, button("Close", "close", close))));
+  }
+  return changed;
 }
 
-async function confirmAction(node, verb, text, successText, danger, method, suffix) {
-  const confirmed = await confirmDialog(`${verb} ${node.name}?`, text, verb, [], danger);
-  return confirmed && runAction(() => mutate(method, nodePath(node, suffix)), `${node.name} ${successText}`);
-}
+const post = (suffix) => (node) => mutate("POST", nodePath(node, suffix));
 
-async function edit(node) {
+const quarantine = (nodes) => changeNodes(nodes, {
+  verb: "Quarantine", effect: "be removed from every other node’s WireGuard configuration within seconds.", outcome: "quarantined", danger: true,
+  inputs: [field("Reason", input("reason", { required: true, maxlength: "200" })),
+    field("Duration in minutes (default: until released)", input("minutes", { type: "number", min: "1" }))],
+}, (node, { reason, minutes }) => mutate("POST", nodePath(node, "/quarantine"), { reason, seconds: minutes ? Number(minutes) * 60 : undefined }));
+
+const tag = (nodes) => changeNodes(nodes, {
+  verb: "Tag", effect: "keep all other tags.", outcome: "tagged",
+  inputs: [field("Tags to add (comma-separated)", input("added")), field("Tags to remove (comma-separated)", input("dropped"))],
+}, (node, { added, dropped }) => mutate("PUT", nodePath(node, "/tags"),
+  { tags: [...new Set([...node.tags, ...splitList(added)])].filter((name) => !splitList(dropped).includes(name)) }, node.etag));
+
+const remove = (nodes) => changeNodes(nodes, {
+  verb: "Remove", outcome: "removed", danger: true,
+  effect: "be permanently removed."
+    + (nodes.some((node) => node.token && !node.device) ? " The token that a peer or manager joined with can then no longer be used." : "")
+    + (nodes.some((node) => node.token && node.device) ? " Removing a device does not revoke its enrollment link; you can do that on the Tokens page." : ""),
+}, (node) => mutate("DELETE", nodePath(node)));
+
+async function edit([node]) {
   const values = await confirmDialog(`Edit ${node.name}`, "The name is used in DNS. The access policy selects nodes by name and tags.", "Save", [
     field("Name", input("node-name", { value: node.name, required: true, maxlength: "63" })),
     field("Tags (comma-separated)", input("node-tags", { value: node.tags.join(", ") })),
@@ -43,26 +90,29 @@ async function edit(node) {
 }
 
 const ACTIONS = {
-  Approve: (node) => confirmAction(node, "Approve", "The node will be admitted to the mesh, with all access that is granted to its name.", "approved", false, "POST", "/approve"),
-  Release: (node) => confirmAction(node, "Release", "The node will leave quarantine and rejoin the mesh.", "released", false, "POST", "/release"),
+  Approve: (nodes) => changeNodes(nodes, { verb: "Approve", effect: "be admitted to the mesh, with all access that is granted by name.", outcome: "approved" }, post("/approve")),
+  Release: (nodes) => changeNodes(nodes, { verb: "Release", effect: "leave quarantine and rejoin the mesh.", outcome: "released" }, post("/release")),
   Edit: edit,
-  Rotate: (node) => confirmAction(node, "Rotate", "The node will generate new keys without dropping packets.", "is rotating its keys", false, "POST", "/rotate"),
+  Tag: tag,
+  Rotate: (nodes) => changeNodes(nodes, { verb: "Rotate", effect: "generate new keys without dropping packets.", outcome: "started rotating keys" }, post("/rotate")),
   Quarantine: quarantine,
-  Remove: (node) => confirmAction(node, "Remove", "The node will be permanently removed, and the token it joined with can no longer be used.", "removed", true, "DELETE", ""),
+  Remove: remove,
 };
 
 function availableActions(node) {
   if (node.status === "pending") return ["Approve", "Quarantine", "Remove"];
   if (node.status === "quarantined") return ["Release", "Remove"];
-  return ["Edit", ...(node.device ? [] : ["Rotate"]), "Quarantine", "Remove"];
+  return ["Edit", ...(node.device || node.status === "expired" ? [] : ["Rotate"]), "Quarantine", "Remove"];
 }
+
+const bulkActions = (node) => availableActions(node).map((label) => (label === "Edit" ? "Tag" : label));
 
 /** Creates the buttons for a node's actions. Compact buttons, for table rows, display only an icon. */
 export function actionButtons(node, context, { labels = availableActions(node), compact = false } = {}) {
   const create = (label, ...rest) => (compact ? iconButton(label.toLowerCase(), label, ...rest) : button(label, ...rest));
   return context.canWrite && labels.length > 0 && el("span", { class: "buttons", role: "group", "aria-label": `Actions for ${node.name}` },
     ...labels.map((label) => create(label, `${node.id} ${label}`, async () => {
-      await ACTIONS[label](node);
+      await ACTIONS[label]([node]);
       context.refresh();
     }, label === "Remove" ? "danger" : "")));
 }
@@ -72,12 +122,15 @@ export const describeRole = (node) => roleLabel(node) + (isHub(node) ? ", hub" :
 export const transfer = ({ receivedBytes, sentBytes }) =>
   sortBy(receivedBytes + sentBytes, [`↓ ${formatBytes(receivedBytes)}`, `↑ ${formatBytes(sentBytes)}`].map((text) => text.replaceAll(" ", "\u00a0")).join(" "));
 
-function row(node, context) {
+export const ownerLink = ({ owner }) => owner && userLink(owner.name, owner.id);
+
+function row(node, selection, context) {
   const traffic = node.device ?? node.traffic;
   return [
-    () => el("span", {}, nodeLink(node.name, node.id), tagList(node.tags)),
+    () => el("span", { class: "selectable" }, selection?.checkbox(node), el("span", {}, nodeLink(node.name, node.id), tagList(node.tags))),
     () => twoLines(el("span", {}, status(node.status), " ", node.rotation && status("rotating")), node.status === "online" ? null : node.cause),
-    () => twoLines(describeRole(node), node.version),
+    () => ownerLink(node) ?? "–",
+    () => twoLines(describeRole(node), [node.os, node.version && `agent\u00a0${node.version}`].filter(Boolean).join(", ")),
     () => copyableList(node.addresses),
     () => relativeTime(node.lastSeen),
     () => (traffic ? transfer(traffic) : "–"),
@@ -85,35 +138,58 @@ function row(node, context) {
   ];
 }
 
+/** Creates a drop-down list that offers the values that the nodes have. */
+function choiceFilter(name, [label, valuesOf], initial) {
+  const control = select(name, [[initial, initial]]);
+  return {
+    element: field(label, control),
+    matches: (node) => control.value === "" || [valuesOf(node)].flat().includes(control.value),
+    update(nodes) {
+      const chosen = control.value;
+      const values = [...new Set(["", chosen, ...nodes.flatMap(valuesOf)])].sort();
+      // Replacing the options would close the list while the user is choosing.
+      if (values.map((value) => value || "All").join() !== [...control].map((option) => option.text).join()) {
+        control.replaceChildren(...values.map((value) => el("option", { value, selected: value === chosen }, value || "All")));
+      }
+    },
+  };
+}
+
 export function mount(container, context) {
-  const filter = el("input", { id: "filter", type: "search", "aria-label": "Search", placeholder: "Search by name, address, status or tag", size: "40", value: context.params.get("find") });
-  const rows = el("div", {});
+  const filter = input("filter", { name: "find", type: "search", placeholder: "Name or address", value: context.params.get("find") });
+  const choices = Object.entries(FILTERS).map(([name, definition]) => choiceFilter(name, definition, context.params.get(name) ?? ""));
+  const filters = el("form", { role: "search", class: "card filters node-filters" }, field("Search", filter), ...choices.map((choice) => choice.element));
+  const rows = el("div", { class: "node-list" });
+  const selection = context.canWrite ? nodeSelection(rows, bulkActions, (label, targets) => ACTIONS[label](targets).finally(context.refresh)) : null;
   let nodes = [];
   let lastFingerprint = "";
   const draw = () => {
     const query = filter.value.trim().toLowerCase();
-    const matches = nodes.filter((node) =>
-      [node.name, node.status, roleLabel(node), node.id, ...node.addresses, ...node.tags].some((text) => text.toLowerCase().includes(query)));
+    const matches = nodes.filter((node) => choices.every((choice) => choice.matches(node))
+      && [node.name, node.status, roleLabel(node), query.startsWith("n-") ? node.id : null, node.os, node.owner?.name, node.owner?.groups, node.addresses, node.tags].flat().some((text) => text?.toLowerCase().includes(query)));
+    selection?.update(matches);
     render(rows, table(`${matches.length} of ${count(nodes.length, "node")}`,
-      ["Name", "Status", "Role", "Addresses", "Last seen", "Transfer", "Actions"],
-      matches.map((node) => row(node, context)),
-      nodes.length === 0 ? "No nodes yet. Create a join token to add one." : "No nodes match your search."));
+      ["Name", "Status", "Owner", "Role and OS", "Addresses", "Last seen", "Transfer", "Actions"],
+      matches.map((node) => row(node, selection, context)),
+      nodes.length === 0 ? "No nodes yet. Create a join token to add one." : "No nodes match these filters."));
   };
   if (context.canWrite) {
     context.toolbar.append(button("Add node", "machine", () => addNode(context), "main"));
   }
-  filter.addEventListener("input", () => {
-    context.setParams(filter.value === "" ? {} : { find: filter.value });
+  filters.addEventListener("submit", (event) => event.preventDefault());
+  filters.addEventListener("input", () => {
+    context.setParams([...new FormData(filters)].filter(([, value]) => value !== ""));
     resetPagination();
     draw();
   });
-  container.append(el("div", { role: "search" }, filter), rows);
+  render(container, filters, selection?.element, rows);
   return {
     async update() {
       nodes = (await list("/v1/nodes")).sort(byName);
       const fingerprint = JSON.stringify(nodes);
       if (fingerprint !== lastFingerprint) {
         lastFingerprint = fingerprint;
+        choices.forEach((choice) => choice.update(nodes));
         draw();
       }
     },

@@ -4,7 +4,7 @@ import { formatAge } from "./dom.js";
 /** The states, from best to worst. */
 export const STATES = ["idle", "direct", "hub", "relayed", "unreachable"];
 
-export const isActive = (node) => !["pending", "quarantined", "removed"].includes(node.status);
+export const isActive = (node) => !["pending", "quarantined", "expired", "removed"].includes(node.status);
 
 const runsWireGuard = (node) => isActive(node) && node.backend !== "none";
 

@@ -85,7 +85,7 @@ export function ring({ nodes, pairs, selected, selectNode, nameOf, width }) {
     const group = svg("g", {
       class: `dot ${node.status}`, transform: `translate(${x.toFixed(1)} ${y.toFixed(1)})`,
       role: "button", tabindex: (selected ?? nodes[0]) === node ? "0" : "-1", "data-key": `dot ${node.id}`, "aria-pressed": String(node === selected),
-      "aria-label": `${node.name}, ${node.status}: ${STATES.map((state) => `${counts[state]} ${state}`).join(", ")}`,
+      "aria-label": `${node.name}, ${node.status}: ${STATES.filter((state) => counts[state] > 0).map((state) => `${counts[state]} ${state}`).join(", ") || "no tunnels"}`,
     },
     svg("title", {}, `${node.name}: ${node.status}`),
     node.status === "online" ? svg("circle", { class: "beat", r: radius }) : null,

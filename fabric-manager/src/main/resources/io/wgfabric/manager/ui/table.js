@@ -33,7 +33,7 @@ function ipv6Key(address) {
 
 /** Returns the number or text by which a cell is sorted, or null if the cell has no value. */
 function sortKey(cell) {
-  const number = cell.querySelector("[data-sort]")?.dataset.sort;
+  const number = cell.querySelector("[data-sort]:not(small *)")?.dataset.sort;
   if (number !== undefined) {
     return number === "" ? null : Number(number);
   }

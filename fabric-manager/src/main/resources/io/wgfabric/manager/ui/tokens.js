@@ -1,11 +1,12 @@
 import { list, mutate } from "./api.js";
 import { copy, copyable } from "./clipboard.js";
 import { confirmDialog, notify, runAction, showDialog } from "./dialog.js";
-import { button, checkbox, count, el, field, form, input, qrCode, relativeTime, render, roleLabel, select, splitList, status } from "./dom.js";
+import { button, checkbox, count, el, field, form, input, qrCode, relativeTime, render, roleLabel, select, splitList, status, tagList, twoLines, userLink } from "./dom.js";
+import { creator, timeOrNever } from "./inventory.js";
 import { table } from "./table.js";
 
 export const title = "Tokens";
-export const description = "Join tokens admit new nodes to the cluster.";
+export const description = "Join tokens and join rules admit new nodes to the cluster.";
 
 const TTL_OPTIONS = [["3600", "1 hour"], ["86400", "1 day"], ["604800", "7 days"], ["2592000", "30 days"]];
 
@@ -43,12 +44,14 @@ function createTokenForm(context) {
     field("Maximum uses (0 = unlimited)", input("uses", { type: "number", min: "0", max: "1000000", value: "1", required: true })),
     field("Node name (optional)", input("name", { maxlength: "63" })),
     field("Tags (comma-separated)", input("tags")),
+    field("Description (optional)", input("description", { maxlength: "256" })),
     checkbox("ephemeral", "Ephemeral nodes"),
     checkbox("approval", "Require approval")];
   return el("section", { class: "card" }, form("Create token", fields, async (values) => {
     const created = await runAction(() => mutate("POST", "/v1/tokens", {
       role: values.role,
       name: values.name.trim() || undefined,
+      description: values.description.trim() || undefined,
       ttlSeconds: Number(values.ttl),
       uses: Number(values.uses),
       tags: splitList(values.tags),
@@ -73,8 +76,14 @@ async function revoke(token, context) {
   }
 }
 
+const joinRuleTable = (rules) => table("Workloads join with a JWT from their platform. The first matching rule applies.",
+  ["Name", "Issuer and audience", "Claims", "Tags", "Created by", "Last used"],
+  rules.map(({ rule, provenance }) => [rule.name, twoLines(rule.issuer, rule.audience), tagList(Object.entries(rule.claims).map((claim) => claim.join(" = "))),
+    tagList(rule.tags), creator(provenance), timeOrNever(provenance.lastUsed)]),
+  "No join rules. To admit workloads without a stored secret, add joinRules to your configuration and run “fabric apply”.", { sortable: false });
+
 export function mount(container, context) {
-  const rows = el("div", {});
+  const rows = el("div", { class: "stack" });
   let lastFingerprint = "";
   if (context.canWrite) {
     container.append(createTokenForm(context));
@@ -82,24 +91,27 @@ export function mount(container, context) {
   container.append(rows);
   return {
     async update() {
-      const tokens = await list("/v1/tokens");
-      const fingerprint = JSON.stringify(tokens);
+      const [tokens, rules] = await Promise.all([list("/v1/tokens"), list("/v1/join-rules")]);
+      const fingerprint = JSON.stringify([tokens, rules]);
       if (fingerprint === lastFingerprint) {
         return;
       }
       lastFingerprint = fingerprint;
       tokens.sort((a, b) => b.created.localeCompare(a.created));
       render(rows, table(`${count(tokens.length, "token")}. Token secrets are not shown.`,
-        ["ID", "State", "Role", "Used", "Expires", "Tags", "Nodes", "Actions"],
+        ["ID", "State", "Role", "Created by", "Used", "Last used", "Expires", "Tags", "Nodes", "Actions"],
         tokens.map((token) => [
-          () => copyable(token.id), status(token.state),
-          roleLabel(token) + (token.name ? ` named ${token.name}` : "") + (token.ephemeral ? ", ephemeral" : "") + (token.needsApproval ? ", requires approval" : ""),
-          `${token.used} of ${token.uses === 0 ? "unlimited" : token.uses}`,
+          () => twoLines(copyable(token.id), token.provenance.description), status(token.state),
+          () => twoLines(roleLabel(token) + (token.name ? ` named ${token.name}` : "") + (token.ephemeral ? ", ephemeral" : "") + (token.needsApproval ? ", requires approval" : ""),
+            token.owner && userLink("View owner", token.owner)),
+          () => creator(token.provenance),
+          `${token.used} of ${token.uses === 0 ? "unlimited" : token.uses}`, () => timeOrNever(token.provenance.lastUsed),
           relativeTime(token.expires), [...token.tags].join(", "), String(token.nodes.length),
           context.canWrite && token.revoked === undefined
             ? el("button", { type: "button", class: "danger", "data-key": token.id, "aria-label": `Revoke ${token.id}`, on: () => revoke(token, context) }, "Revoke")
             : "",
-        ]), "No tokens."));
+        ]), "No tokens."),
+        el("h2", {}, "Join rules"), joinRuleTable(rules));
     },
   };
 }

@@ -36,8 +36,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /** An OpenID Connect provider on loopback whose responses a test controls. */
-final class FakeIdentityProvider implements AutoCloseable {
-    static final String CLIENT = "fabric";
+public final class FakeIdentityProvider implements AutoCloseable {
+    public static final String CLIENT = "fabric";
 
     /** An authorization code to which the provider never responds. */
     static final String STALLED_CODE = "stalled";
@@ -51,7 +51,7 @@ final class FakeIdentityProvider implements AutoCloseable {
     volatile boolean stallKeys;
 
     /** The ID token for every other grant, or empty for none. */
-    volatile String nextIdToken = "";
+    public volatile String nextIdToken = "";
 
     /** The discovery document. */
     final Map<String, Object> metadata = new ConcurrentHashMap<>();
@@ -70,7 +70,7 @@ final class FakeIdentityProvider implements AutoCloseable {
 
     private record Reply(int status, Object body) {}
 
-    FakeIdentityProvider(InstantSource clock) throws IOException {
+    public FakeIdentityProvider(InstantSource clock) throws IOException {
         this.clock = clock;
         server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 100);
         metadata.put("issuer", issuer());
@@ -146,7 +146,7 @@ final class FakeIdentityProvider implements AutoCloseable {
         }
     }
 
-    String issuer() {
+    public String issuer() {
         return "http://127.0.0.1:" + server.getAddress().getPort();
     }
 
@@ -165,7 +165,7 @@ final class FakeIdentityProvider implements AutoCloseable {
     }
 
     /** Returns the claims of a valid ID token for an admin. */
-    JWTClaimsSet.Builder claims(String subject, String name) {
+    public JWTClaimsSet.Builder claims(String subject, String name) {
         return new JWTClaimsSet.Builder()
                 .issuer(issuer())
                 .audience(CLIENT)
@@ -176,7 +176,7 @@ final class FakeIdentityProvider implements AutoCloseable {
                 .claim("groups", List.of("admins"));
     }
 
-    String sign(JWTClaimsSet.Builder claims) throws JOSEException {
+    public String sign(JWTClaimsSet.Builder claims) throws JOSEException {
         return sign(claims, key);
     }
 
