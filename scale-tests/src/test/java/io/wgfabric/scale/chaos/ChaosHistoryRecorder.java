@@ -5,9 +5,11 @@ import io.wgfabric.scale.history.IpamLinearizabilityModel;
 import io.wgfabric.scale.history.NodeLinearizabilityModel;
 import io.wgfabric.scale.history.RecordedOperation;
 import io.wgfabric.scale.history.TokenLinearizabilityModel;
+import io.wgfabric.scale.history.UserLinearizabilityModel;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
@@ -44,6 +46,17 @@ final class ChaosHistoryRecorder {
             addressHistories = new PerObjectLinearizabilityChecker<>("address", new IpamLinearizabilityModel());
     final PerObjectLinearizabilityChecker<String, String, String> responseHistories =
             new PerObjectLinearizabilityChecker<>("request", new IdempotencyLinearizabilityModel());
+    final PerObjectLinearizabilityChecker<UserLinearizabilityModel.State, UserLinearizabilityModel.Request, String>
+            userHistories = new PerObjectLinearizabilityChecker<>("user", new UserLinearizabilityModel());
+
+    /** The names of the nodes that have joined as a user or workload. They are not in {@link #nodes}. */
+    final Set<String> identityNodeNames = ConcurrentHashMap.newKeySet();
+
+    final Map<String, CreatedToken> latestTokenByUser = new ConcurrentHashMap<>();
+    final Map<String, CreatedToken> tokensByWorkload = new ConcurrentHashMap<>();
+    final Set<String> admittedWorkloads = ConcurrentHashMap.newKeySet();
+    final Set<String> nodesWithLastingTag = ConcurrentHashMap.newKeySet();
+    final LongAdder refusedWorkloadJoins = new LongAdder();
 
     final Map<String, CreatedToken> tokens = new ConcurrentHashMap<>();
     final Map<String, AdmittedNode> nodes = new ConcurrentHashMap<>();

@@ -62,6 +62,7 @@ final class ChaosScenarios {
                     "the minimum number of faults to be injected",
                     () -> faults.totalFaults() >= scaleToDuration(MIN_FAULTS, duration));
             faults.stop();
+            Await.until("a replayed JWT to be refused", () -> harness.recorder.refusedWorkloadJoins.sum() > 0);
             harness.awaitAcknowledged(scaleToDuration(
                     managers > SMALL_CLUSTER_SIZE ? MIN_OPS_FIVE_MANAGERS : MIN_OPS_THREE_MANAGERS, duration));
             harness.stopAndCheck();

@@ -181,6 +181,8 @@ final class ChaosTestHarness implements AutoCloseable {
         operations.put("askedAgain", recorder.replays.sum());
         operations.put("confirmedReads", recorder.reads.sum() - recorder.staleReads.sum());
         operations.put("unconfirmedReads", recorder.staleReads.sum());
+        operations.put("admittedWorkloads", recorder.admittedWorkloads.size());
+        operations.put("refusedWorkloadJoins", recorder.refusedWorkloadJoins.sum());
         operations.put("internalErrors", recorder.internalErrors.sum());
         operations.put("auditEntries", auditChecker.entryCount());
         summary.put("operations", operations);

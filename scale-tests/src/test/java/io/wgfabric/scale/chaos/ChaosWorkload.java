@@ -1,5 +1,6 @@
 package io.wgfabric.scale.chaos;
 
+import io.wgfabric.api.internal.state.User;
 import io.wgfabric.scale.chaos.ChaosHistoryRecorder.AdmittedNode;
 import io.wgfabric.scale.chaos.ChaosHistoryRecorder.CreatedToken;
 import io.wgfabric.scale.chaos.ChaosHistoryRecorder.ExpectedAuditEntry;
@@ -7,14 +8,19 @@ import io.wgfabric.scale.chaos.ChaosWriteOperations.ChangeNode;
 import io.wgfabric.scale.chaos.ChaosWriteOperations.CreateToken;
 import io.wgfabric.scale.chaos.ChaosWriteOperations.JoinNode;
 import io.wgfabric.scale.chaos.ChaosWriteOperations.RevokeToken;
+import io.wgfabric.scale.chaos.IdentityWriteOperations.ChangeUser;
+import io.wgfabric.scale.chaos.IdentityWriteOperations.GrantTag;
 import io.wgfabric.scale.chaos.RetryingApiClient.ApiRequest;
 import io.wgfabric.scale.chaos.RetryingApiClient.ApiResponse;
 import io.wgfabric.scale.chaos.RetryingApiClient.RequestOutcome;
 import io.wgfabric.scale.history.NodeLinearizabilityModel;
 import io.wgfabric.scale.history.RecordedOperation;
 import io.wgfabric.scale.history.TokenLinearizabilityModel;
+import io.wgfabric.scale.history.UserLinearizabilityModel;
+import io.wgfabric.scale.history.UserLinearizabilityModel.Action;
 import io.wgfabric.simulation.TestClusterException;
 import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.cluster.RestClient;
 import io.wgfabric.simulation.internal.machine.Await;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -59,6 +65,7 @@ final class ChaosWorkload {
     private final ChaosHistoryRecorder recorder;
     private final WriteOutageTracker outages;
     private final RetryingApiClient apiClient;
+    private final IdentityOperationGenerator identities;
     private final long seed;
     private final long thinkTimeNanos;
     private final Duration plannedDuration;
@@ -90,6 +97,7 @@ final class ChaosWorkload {
         this.plannedDuration = plannedDuration;
         thinkTimeNanos = thinkTime.toNanos();
         apiClient = new RetryingApiClient(cluster, recorder);
+        identities = new IdentityOperationGenerator(recorder);
     }
 
     void start(List<NodeDriver> hosts, int clientsPerHost) {
@@ -169,7 +177,9 @@ final class ChaosWorkload {
         int roll = random.nextInt(100);
         CreatedToken token = randomElement(recentTokens, random);
         AdmittedNode node = randomElement(liveNodes, random);
-        if (token == null || (roll < 14 && canCreateToken())) {
+        if (random.nextInt(5) == 0) {
+            runIdentityOperation(host, node, random);
+        } else if (token == null || (roll < 14 && canCreateToken())) {
             createToken(host, random);
         } else if (roll < 46) {
             write(host, new JoinNode(nextId("n"), token, random.nextLong()), random);
@@ -185,6 +195,23 @@ final class ChaosWorkload {
             replayRequest(host, random);
         } else {
             readStatus(host);
+        }
+    }
+
+    private void runIdentityOperation(NodeDriver host, @Nullable AdmittedNode node, Random random) {
+        int roll = random.nextInt(100);
+        if (roll < 25) {
+            write(host, identities.nextWorkloadOperation(nextId("w"), random), random);
+        } else if (node != null && roll < 40) {
+            write(host, new GrantTag(nextId("g"), node, random.nextBoolean()), random);
+        } else if (roll < 85 && canCreateToken()) {
+            ChaosWriteOperation operation = identities.nextUserOperation(nextId("u"), random);
+            if (operation instanceof ChangeUser change && change.action() == Action.CREATE_TOKEN) {
+                tokensCreated.incrementAndGet();
+            }
+            write(host, operation, random);
+        } else {
+            readUser(host, identities.currentUser());
         }
     }
 
@@ -236,16 +263,20 @@ final class ChaosWorkload {
     private void complete(ChaosWriteOperation operation, long invoked, ApiResponse response) {
         long returned = System.nanoTime();
         (response.ok() ? recorder.ok : recorder.rejected).increment();
-        outages.recordWrite();
+        if (operation.isAudited()) {
+            outages.recordWrite();
+        }
         operation.recordResponse(recorder, invoked, returned, response);
         String result = operation.idempotentResult(response);
         if (!result.isEmpty()) {
             recorder.recordResponse(operation.request().requestId(), invoked, returned, result);
         }
         boolean nodeRemoved = result.isEmpty();
-        recorder.expectedAuditEntries.add(new ExpectedAuditEntry(
-                operation.auditRequestId(),
-                nodeRemoved && !(operation instanceof JoinNode) ? null : outcome(response, nodeRemoved)));
+        if (operation.isAudited()) {
+            recorder.expectedAuditEntries.add(new ExpectedAuditEntry(
+                    operation.auditRequestId(),
+                    nodeRemoved && !(operation instanceof JoinNode) ? null : outcome(response, nodeRemoved)));
+        }
         updateWorkingSet(operation, response);
     }
 
@@ -378,6 +409,26 @@ final class ChaosWorkload {
         recorder.nodeHistories.add(
                 node.name(),
                 RecordedOperation.of("look", invoked, returned, NodeLinearizabilityModel.Request.READ, observed));
+    }
+
+    private void readUser(NodeDriver host, String user) {
+        long invoked = System.nanoTime();
+        if (listOne(host, "users", User.idOf("", user)) instanceof ApiResponse response && isConfirmed(response)) {
+            recordUserRead(user, response.body().path("items").path(0), invoked, System.nanoTime());
+        }
+    }
+
+    /** Records a user read for the linearizability check. A row with another name means that it was not found. */
+    void recordUserRead(String user, JsonNode row, long invoked, long returned) {
+        JsonNode found = row.path("name").asString("").equals(user) ? row : RestClient.parseJson("{}");
+        String observed = UserLinearizabilityModel.describe(
+                found.path("status").asString("").equals("removed"),
+                found.at("/groups/0").asString(""),
+                found.path("nodes").asInt(0));
+        recorder.userHistories.add(
+                user,
+                RecordedOperation.of(
+                        "read", invoked, returned, new UserLinearizabilityModel.Request(Action.READ, ""), observed));
     }
 
     private void readStatus(NodeDriver host) {

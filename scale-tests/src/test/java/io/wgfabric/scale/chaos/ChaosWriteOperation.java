@@ -9,6 +9,11 @@ interface ChaosWriteOperation {
 
     String requestId();
 
+    /** Returns whether the audit log has an entry with this request's ID once the request has a response. */
+    default boolean isAudited() {
+        return true;
+    }
+
     /** Returns the request ID as it appears in the audit log. */
     default String auditRequestId() {
         return requestId();

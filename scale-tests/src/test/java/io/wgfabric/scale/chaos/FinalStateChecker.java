@@ -1,5 +1,6 @@
 package io.wgfabric.scale.chaos;
 
+import io.wgfabric.api.internal.state.User;
 import io.wgfabric.scale.chaos.ChaosHistoryRecorder.AdmittedNode;
 import io.wgfabric.scale.chaos.ChaosHistoryRecorder.CreatedToken;
 import io.wgfabric.scale.history.IpamLinearizabilityModel;
@@ -7,6 +8,7 @@ import io.wgfabric.scale.history.RecordedOperation;
 import io.wgfabric.simulation.TestClusterException;
 import io.wgfabric.simulation.internal.cluster.NodeDriver;
 import io.wgfabric.simulation.internal.cluster.RestClient;
+import io.wgfabric.simulation.internal.machine.Await;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -39,6 +41,7 @@ final class FinalStateChecker {
 
     /** Runs all checks except linearizability. Clients must not write while this runs. */
     void checkState() {
+        checkTemporaryTags();
         int missing = auditChecker.checkAcknowledged(TIMEOUT);
         checkDigests();
         long invoked = System.nanoTime();
@@ -60,9 +63,45 @@ final class FinalStateChecker {
             }
         }
         checkNodes(nodes, invoked, returned);
+        checkUsersAndWorkloads();
         if (missing > 0) {
             recorder.recordViolation(missing + " acknowledged requests are missing from the audit log");
         }
+    }
+
+    /** Whichever manager leads now must end the tags that are due, and no others. */
+    private void checkTemporaryTags() {
+        // Skewed clocks may have moved the cluster time ahead by a minute.
+        if (!Await.poll(
+                TIMEOUT.multipliedBy(2),
+                () -> listAll("nodes").values().stream()
+                        .noneMatch(row -> hasTag(row, IdentityWriteOperations.BRIEF_TAG)))) {
+            recorder.recordViolation("a temporary tag did not end after its expiry");
+        }
+        listAll("nodes").forEach((id, row) -> {
+            if (recorder.nodesWithLastingTag.contains(id) && !hasTag(row, IdentityWriteOperations.LASTING_TAG)) {
+                recorder.recordViolation("lost write: node " + id + " lacks a tag that has not expired");
+            }
+        });
+    }
+
+    private static boolean hasTag(JsonNode node, String tag) {
+        return node.path("tags").valueStream().map(JsonNode::asString).anyMatch(tag::equals);
+    }
+
+    private void checkUsersAndWorkloads() {
+        long invoked = System.nanoTime();
+        Map<String, JsonNode> users = listAll("users");
+        long returned = System.nanoTime();
+        for (String user : recorder.latestTokenByUser.keySet()) {
+            workload.recordUserRead(
+                    user, users.getOrDefault(User.idOf("", user), RestClient.parseJson("{}")), invoked, returned);
+        }
+        recorder.tokensByWorkload.forEach((name, token) -> {
+            if (auditChecker.joinCount(token.id()) > 1) {
+                recorder.recordViolation("the audit log has several joins with the JWT of " + name);
+            }
+        });
     }
 
     private void checkNodes(Map<String, JsonNode> nodes, long invoked, long returned) {
@@ -81,7 +120,9 @@ final class FinalStateChecker {
                 }
                 namesByAddress.put(address.asString(""), name);
             });
-            if (row.path("role").asString("").equals("peer") && !recorder.nodes.containsKey(name)) {
+            if (row.path("role").asString("").equals("peer")
+                    && !recorder.nodes.containsKey(name)
+                    && !recorder.identityNodeNames.contains(name)) {
                 recorder.recordViolation("the cluster lists a peer for which the test saw no successful join: " + row);
             }
         });
@@ -159,6 +200,7 @@ final class FinalStateChecker {
         Map<String, PerObjectLinearizabilityChecker.CheckSummary> summaries = new TreeMap<>();
         summaries.put("tokens", recorder.tokenHistories.check(recorder::recordViolation));
         summaries.put("nodes", recorder.nodeHistories.check(recorder::recordViolation));
+        summaries.put("users", recorder.userHistories.check(recorder::recordViolation));
         summaries.put("addresses", recorder.addressHistories.check(recorder::recordViolation));
         summaries.put("requests", recorder.responseHistories.check(recorder::recordViolation));
         return summaries;

@@ -1,6 +1,8 @@
 package io.wgfabric.scale.history;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.wgfabric.scale.history.IpamLinearizabilityModel.Acquire;
 import io.wgfabric.scale.history.IpamLinearizabilityModel.CurrentHolder;
@@ -18,7 +20,9 @@ import io.wgfabric.scale.history.TokenLinearizabilityModel.Revoke;
 import io.wgfabric.scale.history.TokenLinearizabilityModel.TokenExhausted;
 import io.wgfabric.scale.history.TokenLinearizabilityModel.TokenRevoked;
 import io.wgfabric.scale.history.TokenLinearizabilityModel.Use;
+import io.wgfabric.scale.history.UserLinearizabilityModel.Action;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -199,5 +203,19 @@ final class LinearizabilityModelsTest {
                 RecordedOperation.of("b", 5, 6, "r", "done"),
                 RecordedOperation.indeterminate("c", 7, "r"));
         assertRejects(model, first, RecordedOperation.of("b", 5, 6, "r", "refused"));
+    }
+
+    @Test
+    void restoredUserGetsNoNodeOrTokenBack() {
+        var model = new UserLinearizabilityModel();
+        var state = model.initial();
+        for (Action action : List.of(Action.CREATE_TOKEN, Action.JOIN, Action.REMOVE, Action.RESTORE)) {
+            state = Objects.requireNonNull(
+                    model.step(state, new UserLinearizabilityModel.Request(action, "t"), "accepted"));
+        }
+        var read = new UserLinearizabilityModel.Request(Action.READ, "");
+        assertNull(model.step(state, new UserLinearizabilityModel.Request(Action.JOIN, "t"), "accepted"));
+        assertNull(model.step(state, read, UserLinearizabilityModel.describe(false, "t", 1)));
+        assertEquals(state, model.step(state, read, UserLinearizabilityModel.describe(false, "t", 0)));
     }
 }

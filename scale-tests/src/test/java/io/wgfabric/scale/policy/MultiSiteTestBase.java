@@ -3,9 +3,11 @@ package io.wgfabric.scale.policy;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.policy.FlowDriver.Flow;
 import io.wgfabric.scale.support.NamespaceTestBase;
+import io.wgfabric.simulation.internal.cluster.JoinToken;
 import io.wgfabric.simulation.internal.cluster.NodeDriver;
 import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -18,6 +20,8 @@ import java.util.stream.Stream;
  * peer    (uses the exit node)                            -- stranger (private LAN)
  * phone   (device, full tunnel)
  * </pre>
+ *
+ * <p>The user alice owns the peer, and bob owns the router. Both start in the group staff.
  */
 abstract class MultiSiteTestBase extends NamespaceTestBase {
     static final String OFFICE_SUBNETS = "10.3.1.0/24,2001:db8:31::/64";
@@ -50,9 +54,9 @@ abstract class MultiSiteTestBase extends NamespaceTestBase {
     /** @param forwarding the names of the hosts that have IP forwarding enabled before their agent starts */
     MultiSiteTestBase(Set<String> forwarding, String... headings) {
         super(1, headings);
-        gateway = join(office.node(), forwarding);
-        router = join(site.node(), forwarding);
-        peer = join(stranger.node(), forwarding);
+        gateway = join(office.node(), forwarding, cluster.peerToken());
+        router = join(site.node(), forwarding, tokenOf("bob"));
+        peer = join(stranger.node(), forwarding, tokenOf("alice"));
         node(gateway).runCli("peer", "advertise-routes", "hub,0.0.0.0/0,::/0," + OFFICE_SUBNETS);
         approveRoutes(node(gateway), "0.0.0.0/0,::/0," + OFFICE_SUBNETS);
         advertiseAndApprove(node(router), SITE_SUBNETS);
@@ -79,11 +83,17 @@ abstract class MultiSiteTestBase extends NamespaceTestBase {
         return cluster.node(party.node().name());
     }
 
-    private Party join(NamespaceTestHost host, Set<String> forwarding) {
+    private JoinToken tokenOf(String owner) {
+        return JoinToken.of(cluster.restClient()
+                .sendWithRetry(
+                        "POST", "/v1/tokens", Map.of("role", "peer", "owner", owner, "groups", List.of("staff"))));
+    }
+
+    private Party join(NamespaceTestHost host, Set<String> forwarding, JoinToken token) {
         setForwarding(host, forwarding.contains(host.name()));
         // UDP flows stay silent while a policy propagates.
         host.sh("sysctl -w net.netfilter.nf_conntrack_udp_timeout=120");
-        NodeDriver node = cluster.addPeer(host);
+        NodeDriver node = cluster.addPeer(host, token);
         cluster.runCliJson("node", "tag", host.name(), "+" + host.name());
         return Party.of(node);
     }

@@ -1,7 +1,10 @@
 package io.wgfabric.scale.policy;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.scale.policy.FlowDriver.Flow;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -9,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Order;
@@ -24,6 +28,7 @@ import org.junit.jupiter.api.Test;
 final class PolicyDifferentialTest {
     private static final long SEED = Long.getLong("policy.seed", 1);
     private static final int ROUNDS = Integer.getInteger("policy.rounds", 3);
+    private static final List<String> USERS = List.of("alice", "bob");
     private static final String[] PROBED_PORTS = {"tcp/7", "tcp/80", "tcp/5432", "udp/5432"};
     private static final List<String> RULE_PORTS =
             List.of("tcp/80", "tcp/5432", "tcp/1-1024", "tcp", "udp/5000-6000", "udp", "icmp");
@@ -58,20 +63,60 @@ final class PolicyDifferentialTest {
                     .forEach(source -> sources.put(source, source));
         }
 
+        /** The policy stays the same, so only a change to a node can cut a connection. */
         @Order(1)
+        @Test
+        void losingATagOrGroupCutsOpenConnections() {
+            List<String> holders = List.of("peer", "phone");
+            holders.forEach(node -> grantTag(node, Duration.ofDays(1)));
+            setPolicy(
+                    "{from: ['tag:on-call'], to: ['user:bob', '%s'], ports: [tcp/5432, udp/5432]}"
+                            .formatted(office.v4()),
+                    "{from: ['tag:router'], to: ['tag:on-call'], ports: [tcp/5432, udp/5432]}",
+                    "{from: ['group:staff'], to: ['group:staff', internet], ports: [tcp/80]}",
+                    // This rule keeps the tunnels up, so that the packet filters have to do the cutting.
+                    "{from: ['user:alice', 'node:phone'], to: ['*'], ports: [tcp/7]}");
+            Map<Flow, String> queries = openAll();
+            List<Flow> open = allowed(queries, new HashMap<>());
+            flows.request(open);
+
+            holders.forEach(this::expireTag);
+            open = assertCutsOnly(5432, queries, open);
+
+            USERS.forEach(user -> setGroups(user, List.of()));
+            open = assertCutsOnly(80, queries, open);
+            table.addRow("end of tags and groups", 1, queries.size(), open.size());
+        }
+
+        /** Asserts that some open flows, all to one port, are now denied and silent. Returns the others. */
+        private List<Flow> assertCutsOnly(int port, Map<Flow, String> queries, List<Flow> open) {
+            await("all nodes to apply the change", this::isRolloutComplete);
+            List<Flow> remaining = allowed(queries, new HashMap<>());
+            assertEquals(
+                    Set.of(port),
+                    open.stream()
+                            .filter(flow -> !remaining.contains(flow))
+                            .map(flow -> flow.port().first())
+                            .collect(Collectors.toSet()));
+            flows.push(remaining);
+            flows.request(remaining);
+            return remaining;
+        }
+
+        @Order(2)
         @Test
         void agreesInMesh() {
             compare("mesh");
         }
 
-        @Order(2)
+        @Order(3)
         @Test
         void agreesWithContainers() {
             List.of(peer, router, gateway).forEach(node -> sources.put(startContainer(node), node));
             compare("mesh with containers");
         }
 
-        @Order(3)
+        @Order(4)
         @Test
         void agreesThroughHubs() {
             removePolicy();
@@ -81,7 +126,7 @@ final class PolicyDifferentialTest {
         }
 
         /** The peer is the client of some flows and the server of others, so each end has to enforce the policy alone. */
-        @Order(4)
+        @Order(5)
         @Test
         void agreesIfOneEndIgnoresThePolicy() {
             removePolicy();
@@ -102,6 +147,7 @@ final class PolicyDifferentialTest {
             for (int round = 0; round < ROUNDS; round++) {
                 flows.closeFlows();
                 removePolicy();
+                shuffleGroupsAndTags();
                 Map<Flow, String> queries = openAll();
                 flows.request(allowed(queries, new HashMap<>()));
 
@@ -147,6 +193,38 @@ final class PolicyDifferentialTest {
                     .toList();
         }
 
+        private void shuffleGroupsAndTags() {
+            USERS.forEach(user -> setGroups(
+                    user,
+                    Stream.of("staff", "admins")
+                            .filter(group -> random.nextBoolean())
+                            .toList()));
+            grantTag(members.get(random.nextInt(members.size())).host().name(), Duration.ofDays(1));
+            expireTag(members.get(random.nextInt(members.size())).host().name());
+        }
+
+        private void setGroups(String user, List<String> groups) {
+            cluster.restClient().sendWithRetry("PUT", "/v1/users/" + user + "/groups", Map.of("groups", groups));
+        }
+
+        private void grantTag(String node, Duration duration) {
+            cluster.restClient()
+                    .sendWithRetry(
+                            "POST",
+                            "/v1/nodes/" + node + "/tag-grants",
+                            Map.of("tag", "on-call", "seconds", duration.toSeconds(), "reason", "test"));
+        }
+
+        /** Shortens a node's grant, and waits until the leader has ended it. */
+        private void expireTag(String node) {
+            grantTag(node, Duration.ofSeconds(1));
+            await(
+                    "the tag of " + node + " to expire",
+                    () -> !cluster.restClient()
+                            .sendWithRetry("GET", "/v1/nodes/" + node, null)
+                            .has("tagGrants"));
+        }
+
         private String randomRule() {
             List<Object> selectors = new ArrayList<>(List.of(
                     "*",
@@ -156,6 +234,11 @@ final class PolicyDifferentialTest {
                     "tag:router",
                     "tag:gateway",
                     "node:phone",
+                    "user:alice",
+                    "user:bob",
+                    "group:staff",
+                    "group:admins",
+                    "tag:on-call",
                     "10.0.0.0/8",
                     "0.0.0.0/0",
                     "::/0",

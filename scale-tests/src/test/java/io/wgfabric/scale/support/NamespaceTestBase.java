@@ -201,7 +201,7 @@ public abstract class NamespaceTestBase {
         }
     }
 
-    private boolean isRolloutComplete() {
+    protected final boolean isRolloutComplete() {
         return cluster.restClient().get("/v1/rollout").path("pendingCount").asInt(-1) == 0;
     }
 

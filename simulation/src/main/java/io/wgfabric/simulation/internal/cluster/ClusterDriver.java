@@ -379,7 +379,12 @@ public final class ClusterDriver implements AutoCloseable {
 
     /** Adds a peer on the given machine and waits until it can ping a manager. */
     public NodeDriver addPeer(TestHost machine) {
-        NodeDriver peer = start(createNode(NodeRole.PEER, machine), peerToken(), List.of());
+        return addPeer(machine, peerToken());
+    }
+
+    /** Like {@link #addPeer(TestHost)}, with the given token. */
+    public NodeDriver addPeer(TestHost machine, JoinToken token) {
+        NodeDriver peer = start(createNode(NodeRole.PEER, machine), token, List.of());
         machine.awaitPing(manager().v4());
         return peer;
     }
