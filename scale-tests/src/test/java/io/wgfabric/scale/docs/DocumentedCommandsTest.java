@@ -30,6 +30,8 @@ final class DocumentedCommandsTest {
     /** The commands that a transcript cannot run. */
     private static final List<String> RUN_BY_OTHER_TESTS = List.of(
             "fabric lab --keep", // KeptLabTest
+            "fabric peer join --manager HOST --pin PIN --login", // UserNodesScenario
+            "fabric peer login", // UserNodesScenario
             "fabric operator login --manager HOST --pin PIN"); // AbstractProviderSignInTest
 
     private static List<CommandLine> withSubcommands(CommandLine command) {
@@ -182,7 +184,7 @@ final class DocumentedCommandsTest {
                 "fabric token create --rolle peer",
                 "fabric token create --role worker",
                 "fabric token create",
-                "fabric node quarantine web-1 --reason lost laptop")) {
+                "fabric token create --role peer --description lost laptop")) {
             CliExampleFromDocs command =
                     CliExampleFromDocs.findIn("here", invalid, true).get(0);
             assertFalse(parseErrors(command).isEmpty(), invalid);

@@ -29,6 +29,8 @@ import java.util.regex.Pattern;
  *   <li>{@code <!-- file: NAME -->} saves the fenced block that starts on the next line in the working directory.
  *   <li>{@code <!-- lan: gw-1 -->} attaches a machine that only this host can reach. The machine has the LAN address
  *       192.168.7.9 and the public address 203.0.113.10.
+ *   <li>{@code <!-- jwt: HOST FILE ISSUER AUDIENCE SUBJECT -->} writes a JWT to a file, and the public key of all the
+ *       page's JWTs to {@code jwks.json}.
  *   <li>{@code <!-- crash: m1 m2 -->} kills all processes of the hosts and deletes their WireGuard interfaces.
  *   <li>{@code <!-- renumber: m1 m2 -->} moves the hosts from 10.77.0.x to 10.78.0.x.
  * </ul>
@@ -49,6 +51,17 @@ final class MarkdownCommandParser {
             ip address add 192.168.7.1/24 dev lan0
             ip route add 203.0.113.10 via 192.168.7.9
             setsid -f sleep 1h >/dev/null 2>&1
+            """;
+
+    private static final String JWT_SCRIPT = """
+            set -e
+            encode() { basenc --base64url -w 0 | tr -d =; }
+            test -e issuer.key || openssl genrsa -out issuer.key 2048
+            modulus=$(openssl rsa -in issuer.key -noout -modulus | cut -d = -f 2 | basenc -d --base16 | encode)
+            printf '{"keys": [{"kty": "RSA", "e": "AQAB", "n": "%s"}]}' $modulus >jwks.json
+            claims=$(printf '{"iss": "%s", "aud": "%s", "sub": "%s", "exp": %s}' $2 $3 $4 $(date -d 1hour +%s) | encode)
+            signed=$(printf '{"alg": "RS256"}' | encode).$claims
+            echo $signed.$(printf $signed | openssl dgst -sha256 -sign issuer.key | encode) >$1
             """;
 
     private final Path file;
@@ -131,6 +144,8 @@ final class MarkdownCommandParser {
             case "until" -> List.of(new Setup(Entry.of(argument), true));
             case "file" -> List.of(saveBlock(argument, line + 1));
             case "lan" -> List.of(new Setup(Entry.of(argument + "$ " + LAN_SCRIPT), false));
+            case "jwt" ->
+                List.of(new Setup(Entry.of(argument.replaceFirst(" ", "\\$ set -- ") + "\n" + JWT_SCRIPT), false));
             case "crash" -> words(argument).stream().map(Crash::new).toList();
             case "renumber" -> words(argument).stream().map(Renumber::new).toList();
             default -> List.of();

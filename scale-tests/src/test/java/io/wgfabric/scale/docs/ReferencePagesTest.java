@@ -93,6 +93,11 @@ final class ReferencePagesTest {
                         entry("Join tokens", ClusterLimits.MAX_TOKENS),
                         entry("Uses of a token", ClusterLimits.MAX_TOKEN_USES),
                         entry("Operator credentials", ClusterLimits.MAX_OPERATORS),
+                        entry("Users", ClusterLimits.MAX_USERS),
+                        entry("Groups of a user", ClusterLimits.MAX_USER_GROUPS),
+                        entry("Approved nodes", ClusterLimits.MAX_OPEN_ENROLLMENTS),
+                        entry("Join rules", ClusterLimits.MAX_JOIN_RULES),
+                        entry("JWTs", ClusterLimits.MAX_JWTS_PER_RULE),
                         entry("Address pools", ClusterLimits.MAX_POOLS),
                         entry("Address reservations", ClusterLimits.MAX_RESERVATIONS),
                         entry("Tags per node or token", ClusterLimits.MAX_TAGS),
@@ -119,6 +124,7 @@ final class ReferencePagesTest {
                 range(ClusterLimits.MIN_KEY_ROTATION_INTERVAL, ClusterLimits.MAX_KEY_ROTATION_INTERVAL));
         assertLimit("Timed quarantine", "up to " + ClusterLimits.MAX_QUARANTINE_DURATION.toDays() + "d");
         assertLimit("Device lifetime", "up to " + ClusterLimits.MAX_DEVICE_TTL.toDays() + "d");
+        assertLimit("Temporary tag", "up to " + ClusterLimits.MAX_GRANT_DURATION.toDays() + "d");
         assertLimit("Cooldown", ClusterLimits.ADDRESS_COOLDOWN.toHours() + "h");
         assertLimit("Node certificate", CertificateAuthority.NODE_CERT_LIFETIME.toDays() + "d");
     }

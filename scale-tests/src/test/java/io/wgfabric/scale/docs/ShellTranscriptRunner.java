@@ -25,8 +25,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Runs the commands of a documentation transcript, with one network namespace per host. {@code TOKEN} and IDs in a
- * command are replaced with the values that were printed most recently. Requires root and the prerequisites of
+ * Runs the commands of a documentation transcript, with one network namespace per host. {@code TOKEN}, {@code PIN} and
+ * IDs in a command are replaced with the values that were printed most recently. Requires root and the prerequisites of
  * {@code fabric lab}.
  */
 final class ShellTranscriptRunner implements AutoCloseable {
@@ -46,6 +46,7 @@ final class ShellTranscriptRunner implements AutoCloseable {
     private static final Set<List<String>> UNSPECIFIED_OUTPUT = Set.of(List.of(), List.of("?"));
 
     private static final Pattern TOKEN = Pattern.compile("(server|peer) join --token (\\S{40,})");
+    private static final Pattern PIN = Pattern.compile("--pin \\S{64,}");
     private static final Pattern ID = Pattern.compile("\\b(?:([a-z])-[0-9a-v]{13}|(join):[0-9a-f]{8,})\\b");
 
     /** How long to retry a command until its output matches. A CA rotation can take up to a minute. */
@@ -57,6 +58,7 @@ final class ShellTranscriptRunner implements AutoCloseable {
     private final Map<String, TestHostShell> terminals = new LinkedHashMap<>();
     private final Map<String, String> tokens = new HashMap<>();
     private final Map<String, String> ids = new HashMap<>();
+    private String pinOption = "--pin PIN";
 
     ShellTranscriptRunner(List<String> names) {
         try {
@@ -133,8 +135,9 @@ final class ShellTranscriptRunner implements AutoCloseable {
             terminal.interrupt();
             return new StepResult(command, List.of(), 0);
         }
-        String line =
-                command.replace("TOKEN", tokens.getOrDefault(command.contains(" server ") ? "server" : "peer", "-"));
+        String line = command.replace(
+                        "TOKEN", tokens.getOrDefault(command.contains(" server ") ? "server" : "peer", "-"))
+                .replace("--pin PIN", pinOption);
         CommandOutput output;
         if (DAEMON_COMMAND.matcher(command).matches()) {
             List<String> shown = entry.output();
@@ -153,6 +156,7 @@ final class ShellTranscriptRunner implements AutoCloseable {
                 .filter(each -> !LOG_LINE.matcher(each).matches())
                 .collect(Collectors.joining("\n"));
         TOKEN.matcher(text).results().forEach(each -> tokens.put(each.group(1), each.group(2)));
+        PIN.matcher(text).results().forEach(each -> pinOption = each.group());
         ID.matcher(text).results().forEach(each -> ids.put(idType(each.group()), each.group()));
         String shown = TOKEN.matcher(text).replaceAll("$1 join --token TOKEN").replaceAll("#code=\\S+", "#code=CODE");
         return new StepResult(command, shown.lines().toList(), output.status());
