@@ -6,13 +6,17 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.manager.internal.server.ClusterTestBase;
+import io.wgfabric.manager.internal.server.TestCluster;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.api.parallel.Resources;
+import tools.jackson.databind.JsonNode;
 
 @ResourceLock(Resources.SYSTEM_PROPERTIES)
 class ConfirmationPromptTest extends ClusterTestBase {
@@ -69,9 +73,14 @@ class ConfirmationPromptTest extends ClusterTestBase {
     }
 
     @Test
-    void destructiveCommandsRequireConfirmation() {
-        for (String line :
-                new String[] {"node remove web-1", "token revoke t-0123456789abc --cascade", "operator revoke alice"}) {
+    void destructiveCommandsRequireConfirmation() throws Exception {
+        cluster.init("m1");
+        assertExitCode(0, run("token", "create", "--role", "peer", "--owner", "alice"));
+        for (String line : List.of(
+                "node remove m1",
+                "token revoke t-0123456789abc --cascade",
+                "operator revoke alice",
+                "user remove alice")) {
             simulateInput("n\n");
 
             CapturedCliResult result = run(line.split(" ", -1));
@@ -79,5 +88,27 @@ class ConfirmationPromptTest extends ClusterTestBase {
             assertEquals(1, result.exitCode(), line);
             assertTrue(result.err().endsWith("? [y/N] fabric: aborted; nothing was changed\n"), result.err());
         }
+    }
+
+    @Test
+    void nodeRemovalNamesTheSharedTokenBeforeItAsks() throws Exception {
+        cluster.init("m1");
+        JsonNode token = run("token", "create", "--role", "peer", "--uses", "5", "-o", "json")
+                .json();
+        for (String name : List.of("web-1", "web-2", "web-3")) {
+            TestCluster.joinAsPeer(
+                    new LocalNodeStore(root.resolve(name)),
+                    name,
+                    token.path("token").asString());
+        }
+        simulateInput("n\n");
+
+        assertEquals(
+                """
+                Join token %s will be revoked.
+                1 other node joined with it and will stay in the cluster.
+                Permanently remove nodes web-1, web-2? [y/N] fabric: aborted; nothing was changed
+                """.formatted(token.path("id").asString()),
+                run("node", "remove", "web-1", "web-2").err());
     }
 }

@@ -16,7 +16,9 @@ import tools.jackson.databind.node.JsonNodeFactory;
 
 /** Base class of the commands that change one or more nodes. */
 abstract class NodeBatchCommand extends AbstractApiCommand {
+    // The index requires adjacent names, so that a word of an unquoted --reason is not taken for a node.
     @Parameters(
+            index = "0",
             paramLabel = "NODE",
             completionCandidates = NodeNameCompleter.class,
             arity = "1..*",

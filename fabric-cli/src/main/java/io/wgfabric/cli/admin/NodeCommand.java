@@ -118,7 +118,7 @@ public final class NodeCommand {
         @Option(
                 names = "--os",
                 paramLabel = "TEXT",
-                description = "Only nodes whose operating system contains this text, ignoring case, e.g. linux.")
+                description = "Only nodes whose operating system contains this text, ignoring case, e.g. ubuntu.")
         private String os = "";
 
         @Override

@@ -3,6 +3,7 @@ package io.wgfabric.cli.admin;
 import static io.wgfabric.cli.output.CountFormat.pluralize;
 
 import io.wgfabric.api.security.AccessItem;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.api.security.UserInfo;
 import io.wgfabric.cli.output.ConfirmationPrompt;
 import io.wgfabric.cli.output.TableCellFormatter;
@@ -11,6 +12,7 @@ import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.manager.internal.client.RestFabricClient;
+import io.wgfabric.manager.internal.rest.messages.OperatorInfo;
 import io.wgfabric.manager.internal.rest.messages.UserMessages.UserDetails;
 import java.io.IOException;
 import java.time.Instant;
@@ -139,7 +141,7 @@ public final class UserCommand {
                 printer.out().println(formatItems(plan));
                 printer.out().flush();
             }
-            warnOfUnownedCredential(api, plan);
+            warnAboutCredentials(api, plan);
             if (dryRun) {
                 printer.printValue(plan, () -> "Nothing was changed.\n");
                 return;
@@ -151,14 +153,19 @@ public final class UserCommand {
             rollout.report(api, printer);
         }
 
-        /** A credential that was created without {@code --owner} is not part of the plan, whoever holds it. */
-        private void warnOfUnownedCredential(RestFabricClient api, UserDetails plan) {
-            api.listOperators().value().stream()
+        private void warnAboutCredentials(RestFabricClient api, UserDetails plan) {
+            List<String> planned = plan.items().stream().map(AccessItem::id).toList();
+            List<OperatorInfo> remaining = api.listOperators().value().stream()
+                    .filter(operator -> !planned.contains(operator.id().text()))
+                    .toList();
+            if (remaining.stream().map(OperatorInfo::role).noneMatch(OperatorRole.ADMIN.text()::equals)) {
+                printer.progress("Warning: no admin credential will remain. To create one, delete any operator.json"
+                        + " from a manager's data directory, and run there: fabric operator create NAME --role admin");
+            }
+            // A credential that was created without --owner is not part of the plan, whoever holds it.
+            remaining.stream()
                     .filter(operator -> operator.owner() == null
                             && operator.name().equals(plan.user().name()))
-                    .filter(operator -> plan.items().stream()
-                            .map(AccessItem::id)
-                            .noneMatch(operator.id().text()::equals))
                     .forEach(operator -> printer.progress("Warning: the credential " + operator.name()
                             + " has no owner and stays valid. If this user holds it, run: fabric operator revoke "
                             + operator.id()));
@@ -176,9 +183,7 @@ public final class UserCommand {
             if (!kept.isEmpty()) {
                 text.append("\nThese were kept:\n").append(AccessItemTable.withCommands(kept));
             }
-            if (kept.stream().anyMatch(item -> item.kind() == AccessItem.Kind.CREDENTIAL)) {
-                text.append("The credential is the last admin that does not expire. Create another, then revoke it.\n");
-            }
+
             return text.toString();
         }
 

@@ -56,7 +56,7 @@ class TextTableTest extends ClusterTestBase {
                 "peers":3,"remoteAddress":"192.0.2.7","applied":9,"tags":["site=berlin"]"""));
 
         assertEquals(
-                "ID                NAME    ROLE   STATUS   ADDRESSES    LAST SEEN   ROTATION",
+                "ID                NAME    ROLE   STATUS   ADDRESSES    LAST SEEN   ROTATION   OWNER   OS",
                 NodeCommand.table(nodes, false).lines().findFirst().orElseThrow());
         List<String> wide = NodeCommand.table(nodes, true).lines().toList();
         assertTrue(

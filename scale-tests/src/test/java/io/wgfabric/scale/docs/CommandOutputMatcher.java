@@ -28,6 +28,8 @@ final class CommandOutputMatcher {
 
     private static Map<Pattern, String> normalizations() {
         Map<Pattern, String> rules = new LinkedHashMap<>();
+        // The last column of the node list is the host's operating system.
+        rules.put(Pattern.compile("^(n-\\w+ +\\S+ +(?:manager|peer) .*) {3}\\S.*"), "$1 OS");
         rules.put(Pattern.compile("\\((wireguard-go|kernel)\\b[^)]*\\)"), "(WIREGUARD)");
         rules.put(Pattern.compile("\\b[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:.]+Z"), "TIME");
         rules.put(Pattern.compile("\\b([a-z])-[0-9a-v]{13}\\b"), "$1-ID");

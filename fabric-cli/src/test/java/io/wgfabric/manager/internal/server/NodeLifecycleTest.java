@@ -98,7 +98,7 @@ class NodeLifecycleTest extends ClusterTestBase {
         TestPeer.join(root.resolve("web-1"), tokenText);
         TestPeer.join(root.resolve("web-2"), tokenText);
 
-        assertEquals("Removed node web-1.\n", runCli(0, "node", "remove", "web-1", "--keep-token"));
+        assertTrue(runCli(0, "node", "remove", "web-1", "--keep-token").startsWith("Removed node web-1.\n"));
         TestPeer.join(root.resolve("again"), tokenText);
 
         runCli(0, "node", "remove", "web-2", "--reason", "stolen");
