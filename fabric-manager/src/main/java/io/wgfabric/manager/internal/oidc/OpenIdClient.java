@@ -33,6 +33,7 @@ import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.text.ParseException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -148,6 +149,11 @@ public final class OpenIdClient {
         } catch (GeneralException e) {
             throw transport.failure("invalid discovery document: " + e.getMessage());
         }
+    }
+
+    /** Returns a client that waits this long for a connected provider to respond. */
+    public OpenIdClient withIdleTimeout(Duration timeout) {
+        return new OpenIdClient(provider, clientSecret, transport.withIdleTimeout(timeout), metadata);
     }
 
     /** Returns the provider's browser sign-in URL (authorization code flow with PKCE, RFC 7636). */

@@ -43,11 +43,21 @@ final class ProviderTransport {
 
     private final String issuer;
     private final SSLSocketFactory tls;
+    private final int idleTimeoutMillis;
     private final ProxySettings proxies = ProxySettings.fromEnvironment();
 
     ProviderTransport(String issuer, @Nullable String ca) {
+        this(issuer, ProviderTrustManager.context(ca).getSocketFactory(), IDLE_TIMEOUT_MILLIS);
+    }
+
+    private ProviderTransport(String issuer, SSLSocketFactory tls, int idleTimeoutMillis) {
         this.issuer = issuer;
-        tls = ProviderTrustManager.context(ca).getSocketFactory();
+        this.tls = tls;
+        this.idleTimeoutMillis = idleTimeoutMillis;
+    }
+
+    ProviderTransport withIdleTimeout(Duration timeout) {
+        return new ProviderTransport(issuer, tls, Math.toIntExact(timeout.toMillis()));
     }
 
     /** Fetches a public JSON object. */
@@ -90,7 +100,7 @@ final class ProviderTransport {
                 https.setInstanceFollowRedirects(request.getBody() == null && request.getAuthorization() == null);
             }
             connection.setConnectTimeout(IDLE_TIMEOUT_MILLIS);
-            connection.setReadTimeout(IDLE_TIMEOUT_MILLIS);
+            connection.setReadTimeout(idleTimeoutMillis);
             connection.setRequestProperty("Accept", "application/json");
             connection.setRequestProperty("User-Agent", "wgfabric");
             request.getHeaderMap().forEach((name, values) -> connection.setRequestProperty(name, values.get(0)));

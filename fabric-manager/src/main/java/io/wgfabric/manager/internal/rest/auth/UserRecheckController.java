@@ -44,6 +44,9 @@ public final class UserRecheckController implements AutoCloseable {
     /** The errors that concern the user, and not the client or the provider (RFC 6749 section 5.2). */
     private static final Set<String> REFUSALS = Set.of("invalid_grant", "access_denied");
 
+    /** A slow provider may have rotated the token already, so giving up on its response would lock the user out. */
+    private static final Duration REFRESH_TIMEOUT = Duration.ofMinutes(1);
+
     private final FabricStateReplica fabric;
     private final OidcAuthenticator oidc;
     private final ScheduledExecutorService timer =
@@ -145,7 +148,7 @@ public final class UserRecheckController implements AutoCloseable {
             throws IOException {
         String token = oidc.store().unsealRefreshToken(user.id(), session.refreshToken());
         try {
-            Tokens tokens = party.client().refresh(token);
+            Tokens tokens = party.client().withIdleTimeout(REFRESH_TIMEOUT).refresh(token);
             String next = Objects.requireNonNull(tokens.refreshToken());
             if (!next.equals(token)) {
                 unstored.add(new InternalCommand.RefreshToken(
