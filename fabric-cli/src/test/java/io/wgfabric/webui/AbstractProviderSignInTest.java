@@ -169,10 +169,17 @@ abstract class AbstractProviderSignInTest<P extends IdentityProviderProcess> {
         BrowserTestActions.button(page, "Done").click();
         assertContains("admin:" + user, admin("audit"));
 
-        provider.disableUser(pki, user);
+        provider.setEnabled(pki, user, false);
         await().pollInterval(Duration.ofSeconds(1))
                 .until(() -> statusAsUser().contains("sign in again with 'fabric operator login'"));
         assertThat(page.locator("form [role=alert]")).containsText("invalid_grant");
+    }
+
+    @Test
+    void accessOfUsersNodesFollowsTheProvider() throws Exception {
+        try (var scenario = new UserNodesScenario(provider, pki, fabric, browser)) {
+            scenario.run();
+        }
     }
 
     @Test

@@ -24,8 +24,9 @@ import tools.jackson.databind.JsonNode;
  */
 final class KeycloakTestServer extends IdentityProviderProcess {
     private static final String REALM_TEMPLATE = """
-            {"realm": "%s", "enabled": true, "groups": [{"name": "network"}, {"name": "developers"}],
-             "revokeRefreshToken": true, "accessTokenLifespan": %d, "users": [%s, %s, %s, %s], "clients": [%s, %s]}""";
+            {"realm": "%s", "enabled": true,
+             "groups": [{"name": "network"}, {"id": "%1$s-developers", "name": "developers"}, {"id": "%1$s-employees", "name": "employees"}],
+             "revokeRefreshToken": true, "accessTokenLifespan": %d, "users": [%s, %s, %s, %s, %s, %s], "clients": [%s, %s]}""";
     private static final String USER_TEMPLATE = """
             {"id": "%1$s-%2$s", "username": "%2$s", "enabled": true, "email": "%2$s@example.net", "firstName": "%2$s",
              "lastName": "Example", "groups": [%3$s], "realmRoles": ["offline_access"],
@@ -59,6 +60,8 @@ final class KeycloakTestServer extends IdentityProviderProcess {
                             USER_TEMPLATE.formatted(realm, "alice", "\"network\""),
                             USER_TEMPLATE.formatted(realm, "bob", "\"developers\""),
                             USER_TEMPLATE.formatted(realm, "carol", ""),
+                            USER_TEMPLATE.formatted(realm, "erin", "\"employees\", \"developers\""),
+                            USER_TEMPLATE.formatted(realm, "frank", "\"employees\", \"developers\""),
                             CLIENT_TEMPLATE.formatted(PUBLIC_CLIENT, true, "", redirectUri),
                             CLIENT_TEMPLATE.formatted(CONFIDENTIAL_CLIENT, false, SECRET, redirectUri)));
         }
@@ -70,7 +73,7 @@ final class KeycloakTestServer extends IdentityProviderProcess {
                 "--db=dev-mem",
                 "--http-host=127.0.0.1",
                 "--http-port=" + TestCluster.freePort(),
-                "--https-port=" + port,
+                "--https-port=" + backendPort,
                 "--https-certificate-file=" + pki.certificate(),
                 "--https-certificate-key-file=" + pki.key());
         builder.environment()
@@ -91,6 +94,12 @@ final class KeycloakTestServer extends IdentityProviderProcess {
         page.locator("#username").fill(user);
         page.locator("#password").fill(user);
         page.locator("#kc-login").click();
+    }
+
+    /** Keycloak keeps no browser session after a sign-in with {@code offline_access}. */
+    @Override
+    void signInAgain(Page page, String user) {
+        signIn(page, user);
     }
 
     @Override
@@ -124,18 +133,28 @@ final class KeycloakTestServer extends IdentityProviderProcess {
                                 .POST(HttpRequest.BodyPublishers.ofString(form))));
     }
 
-    /** Disables a user of the {@code staff} realm through the admin API. */
     @Override
-    void disableUser(TestPki pki, String user) throws IOException, InterruptedException {
+    void setEnabled(TestPki pki, String user, boolean enabled) throws IOException, InterruptedException {
+        changeUser(pki, "PUT", user, "{\"enabled\": " + enabled + "}");
+    }
+
+    @Override
+    void setMember(TestPki pki, String user, String group, boolean member) throws IOException, InterruptedException {
+        changeUser(pki, member ? "PUT" : "DELETE", user + "/groups/staff-" + group, "");
+    }
+
+    /** Changes a user of the {@code staff} realm through the admin API. */
+    private void changeUser(TestPki pki, String method, String path, String body)
+            throws IOException, InterruptedException {
         JsonNode adminTokens = requestTokens(pki, "master", "admin-cli", "admin");
         send(
                 pki,
-                HttpRequest.newBuilder(URI.create(baseUrl + "/admin/realms/staff/users/staff-" + user))
+                HttpRequest.newBuilder(URI.create(baseUrl + "/admin/realms/staff/users/staff-" + path))
                         .header(
                                 "Authorization",
                                 "Bearer " + adminTokens.path("access_token").asString())
                         .header("Content-Type", "application/json")
-                        .PUT(HttpRequest.BodyPublishers.ofString("{\"enabled\": false}")));
+                        .method(method, HttpRequest.BodyPublishers.ofString(body)));
     }
 
     private static String send(TestPki pki, HttpRequest.Builder request) throws IOException, InterruptedException {

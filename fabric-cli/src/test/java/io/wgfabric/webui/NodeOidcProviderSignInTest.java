@@ -26,6 +26,7 @@ class NodeOidcProviderSignInTest extends AbstractProviderSignInTest<IdentityProv
                     "node",
                     script.toAbsolutePath().toString(),
                     issuer(),
+                    String.valueOf(backendPort),
                     redirectUri,
                     String.valueOf(TOKEN_LIFETIME.toSeconds()));
             builder.environment().put("CLIENT_SECRET", SECRET);
@@ -57,8 +58,32 @@ class NodeOidcProviderSignInTest extends AbstractProviderSignInTest<IdentityProv
         }
 
         @Override
-        void disableUser(TestPki pki, String user) throws IOException {
-            Files.createFile(pki.directory().resolve(user + ".disabled"));
+        void signInAgain(Page page, String user) {
+            BrowserTestActions.button(page, "Continue").click();
+        }
+
+        @Override
+        void setEnabled(TestPki pki, String user, boolean enabled) throws IOException {
+            setMarker(pki, user + ".disabled", !enabled);
+        }
+
+        @Override
+        void setMember(TestPki pki, String user, String group, boolean member) throws IOException {
+            setMarker(pki, user + ".left." + group, !member);
+        }
+
+        @Override
+        void delayNextTokenResponse(TestPki pki) throws IOException {
+            setMarker(pki, "slow", true);
+        }
+
+        /** Creates or deletes a file that the script looks for. */
+        private static void setMarker(TestPki pki, String name, boolean present) throws IOException {
+            if (present) {
+                Files.createFile(pki.directory().resolve(name));
+            } else {
+                Files.delete(pki.directory().resolve(name));
+            }
         }
     }
 }

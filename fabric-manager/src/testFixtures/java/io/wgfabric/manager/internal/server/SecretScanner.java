@@ -103,7 +103,7 @@ public final class SecretScanner {
     }
 
     /** Returns the secrets found in the files under a directory, as {@code path: name}. */
-    Set<String> scanDirectory(Path root) throws IOException {
+    public Set<String> scanDirectory(Path root) throws IOException {
         TreeSet<String> matches = new TreeSet<>();
         try (Stream<Path> files = Files.walk(root)) {
             for (Path file : files.filter(Files::isRegularFile).toList()) {
