@@ -3,7 +3,7 @@ package io.wgfabric.api.policy;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.internal.ClusterLimits;
-import io.wgfabric.api.internal.state.User;
+import io.wgfabric.api.internal.UserSyntax;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.NodeOwner;
@@ -73,8 +73,8 @@ public record PolicySelector(Kind kind, String value) implements Comparable<Poli
                                         && !isOwnerLabel(value)
                                         && value.length() <= ClusterLimits.MAX_TAG_LENGTH));
             case "node" -> new PolicySelector(Kind.NODE, new NodeName(value).text());
-            case "user" -> new PolicySelector(Kind.USER, requireValue(text, User.isValidName(value)));
-            case "group" -> new PolicySelector(Kind.USER_GROUP, requireValue(text, User.isValidGroup(value)));
+            case "user" -> new PolicySelector(Kind.USER, requireValue(text, UserSyntax.isValidName(value)));
+            case "group" -> new PolicySelector(Kind.USER_GROUP, requireValue(text, UserSyntax.isValidGroup(value)));
             case "role" ->
                 new PolicySelector(
                         Kind.ROLE,

@@ -1,7 +1,10 @@
 package io.wgfabric.api.security;
 
+import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.TextEnum;
+import io.wgfabric.api.internal.UserSyntax;
 import io.wgfabric.api.internal.state.IdentityProvider;
+import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -66,7 +69,13 @@ public record Actor(
 
         /** Returns a fixed-length ID that depends only on the issuer and subject. */
         public String id() {
-            return io.wgfabric.api.internal.state.User.idOf(issuer, subject);
+            return idOf(issuer, subject);
+        }
+
+        /** Returns the {@link #id} of the user with an issuer and subject. The issuer of a local user is empty. */
+        public static String idOf(String issuer, String subject) {
+            Bytes hash = Bytes.sha256((issuer + '\n' + subject).getBytes(StandardCharsets.UTF_8));
+            return UserSyntax.ID_PREFIX + hash.hex().substring(0, UserSyntax.ID_DIGITS);
         }
     }
 

@@ -2,6 +2,7 @@ package io.wgfabric.api.internal.state;
 
 import io.wgfabric.api.common.TextEnum;
 import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.UserSyntax;
 import io.wgfabric.api.security.OperatorRole;
 import java.time.Duration;
 import java.util.Collection;
@@ -79,7 +80,7 @@ public record IdentityProvider(
             groups = Collections.unmodifiableSortedSet(new TreeSet<>(groups));
             if (groups.isEmpty()
                     || groups.size() > MAX_ITEMS
-                    || !groups.stream().allMatch(User::isValidGroup)) {
+                    || !groups.stream().allMatch(UserSyntax::isValidGroup)) {
                 throw new IllegalArgumentException(
                         "nodes.groups must list 1 to " + MAX_ITEMS + " groups of the identity provider");
             }

@@ -37,7 +37,7 @@ public record JoinRule(
     /**
      * A join rule with its origin and last use.
      *
-     * @param rule the rule
+     * @param rule the conditions and the tags
      * @param provenance who last changed the rule, and when a workload last used it
      */
     public record StoredJoinRule(JoinRule rule, Provenance provenance) {}

@@ -58,4 +58,12 @@ public record Operator(
     public Operator withProvenance(Provenance origin) {
         return new Operator(id, name, role, secretHash, tags, owner, expires, origin);
     }
+
+    public Operator withOwner(@Nullable String user) {
+        return new Operator(id, name, role, secretHash, tags, user, expires, provenance);
+    }
+
+    public Operator withExpiry(@Nullable Instant time) {
+        return new Operator(id, name, role, secretHash, tags, owner, time, provenance);
+    }
 }

@@ -3,15 +3,13 @@ package io.wgfabric.api.internal.state;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.node.NodeOwner;
-import java.nio.charset.StandardCharsets;
+import io.wgfabric.api.security.Actor;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,11 +29,6 @@ public record User(
         Instant created,
         @Nullable Session session,
         @Nullable Instant removed) {
-    private static final int ID_DIGITS = 32;
-    private static final Pattern ID = Pattern.compile("u-[0-9a-f]{" + ID_DIGITS + "}");
-    private static final Pattern NAME = Pattern.compile("[!-~]{1," + ClusterLimits.MAX_USER_NAME_LENGTH + "}");
-    private static final Pattern GROUP =
-            Pattern.compile("[^\\x00-\\x1f\\x7f-\\x9f]{1," + IdentityProvider.MAX_LENGTH + "}");
 
     /**
      * The sign-in with which managers recheck a user at the provider.
@@ -52,22 +45,7 @@ public record User(
 
     /** Returns the fixed-length ID of the user with an issuer and subject. */
     public static String idOf(String issuer, String subject) {
-        return "u-"
-                + Bytes.sha256((issuer + '\n' + subject).getBytes(StandardCharsets.UTF_8))
-                        .hex()
-                        .substring(0, ID_DIGITS);
-    }
-
-    public static boolean isId(String text) {
-        return ID.matcher(text).matches();
-    }
-
-    public static boolean isValidName(String text) {
-        return NAME.matcher(text).matches() && !isId(text);
-    }
-
-    public static boolean isValidGroup(String text) {
-        return GROUP.matcher(text).matches();
+        return Actor.User.idOf(issuer, subject);
     }
 
     public boolean isLocal() {

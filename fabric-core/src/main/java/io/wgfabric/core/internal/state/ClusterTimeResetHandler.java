@@ -87,16 +87,7 @@ final class ClusterTimeResetHandler {
             Provenance provenance = Objects.requireNonNull(operator.provenance());
             Instant expires = operator.expires() == null ? null : clampExpiry(operator.expires(), provenance, now);
             tx.operators = tx.operators.plus(
-                    operator.id(),
-                    new Operator(
-                            operator.id(),
-                            operator.name(),
-                            operator.role(),
-                            operator.secretHash(),
-                            operator.tags(),
-                            operator.owner(),
-                            expires,
-                            clamp(provenance, now)));
+                    operator.id(), operator.withExpiry(expires).withProvenance(clamp(provenance, now)));
         }
     }
 

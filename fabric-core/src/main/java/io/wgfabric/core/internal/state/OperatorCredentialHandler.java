@@ -64,15 +64,9 @@ final class OperatorCredentialHandler {
         }
         tx.operators = tx.operators.plus(
                 operator.id(),
-                new Operator(
-                        operator.id(),
-                        operator.name(),
-                        operator.role(),
-                        operator.secretHash(),
-                        operator.tags(),
-                        owner == null ? null : owner.subject(),
-                        command.ttl() == null ? null : tx.time.plus(command.ttl()),
-                        provenance));
+                operator.withOwner(owner == null ? null : owner.subject())
+                        .withExpiry(command.ttl() == null ? null : tx.time.plus(command.ttl()))
+                        .withProvenance(provenance));
         tx.events.add(new Event.OperatorCreated(operator.id()));
         return acceptedFor(tx, Objects.requireNonNull(tx.operators.get(operator.id())));
     }
@@ -103,9 +97,11 @@ final class OperatorCredentialHandler {
     }
 
     private static void setLastUsed(StateTransaction tx, @Nullable Operator operator, Instant time) {
-        if (operator != null && operator.provenance() != null) {
-            tx.operators = tx.operators.plus(
-                    operator.id(), operator.withProvenance(operator.provenance().withLastUsed(time)));
+        Provenance provenance = operator == null ? null : operator.provenance();
+        if (operator != null
+                && provenance != null
+                && (provenance.lastUsed() == null || time.isAfter(provenance.lastUsed()))) {
+            tx.operators = tx.operators.plus(operator.id(), operator.withProvenance(provenance.withLastUsed(time)));
         }
     }
 

@@ -9,6 +9,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.UserSyntax;
 import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Operator;
@@ -79,7 +80,7 @@ final class UserHandler {
     private static String chooseName(StateTransaction tx, Actor.User claimed) {
         boolean isTrusted =
                 nodeSettings(tx).filter(IdentityProvider.UserNodes::trustNames).isPresent();
-        String base = User.isValidName(claimed.name()) ? claimed.name() : "user";
+        String base = UserSyntax.isValidName(claimed.name()) ? claimed.name() : "user";
         String name = base;
         for (int attempt = 0;
                 tx.access.findUser(name) != null || (!isTrusted && NameGuard.isUserReferenced(tx, name));
@@ -97,12 +98,12 @@ final class UserHandler {
 
     /** Validates and stores a user, and updates the user's nodes. The subject of the result is the user's ID. */
     private static CommandHandlerResult store(StateTransaction tx, User user) {
-        if (!User.isValidName(user.name())) {
+        if (!UserSyntax.isValidName(user.name())) {
             return rejected(
                     user.id(), Reason.INVALID, MessageCode.USER_NAME_INVALID, ClusterLimits.MAX_USER_NAME_LENGTH);
         }
         if (user.groups().size() > ClusterLimits.MAX_USER_GROUPS
-                || !user.groups().stream().allMatch(User::isValidGroup)) {
+                || !user.groups().stream().allMatch(UserSyntax::isValidGroup)) {
             return rejected(user.id(), Reason.INVALID, MessageCode.USER_GROUPS_INVALID, ClusterLimits.MAX_USER_GROUPS);
         }
         if (!tx.access.users().containsKey(user.id())

@@ -12,6 +12,7 @@ import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.state.DeviceTunnelOptions;
 import io.wgfabric.api.internal.state.DnsSettings;
 import io.wgfabric.api.internal.state.IdentityProvider;
+import io.wgfabric.api.internal.state.JoinRule;
 import io.wgfabric.api.internal.state.KeyRotation;
 import io.wgfabric.api.internal.state.MeshSettings;
 import io.wgfabric.api.internal.state.Operator;
@@ -20,6 +21,7 @@ import io.wgfabric.api.internal.state.PresharedKeyState;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.SigningKeyVersions;
 import io.wgfabric.api.internal.state.Topology;
+import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.DnsName;
 import io.wgfabric.api.net.DnsRecord;
@@ -38,6 +40,7 @@ import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.OperatorRole;
+import io.wgfabric.api.security.Provenance;
 import io.wgfabric.core.internal.command.AgentlessDeviceSpec;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
@@ -66,6 +69,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import org.pcollections.TreePSet;
 
 /**
  * Sample commands, netmaps and other objects whose encodings are compared with the golden files. A new command needs
@@ -89,7 +93,7 @@ public final class GoldenFileFixtures {
             "PEM",
             IdentityProvider.ClientAuthMethod.CLIENT_SECRET_BASIC,
             Map.of("prompt", "login", "access_type", "offline"),
-            null);
+            new IdentityProvider.UserNodes(TreePSet.singleton("staff"), 10, Duration.ofDays(30), true));
     public static final IdentityProvider PROVIDER = new IdentityProvider(
             "https://id.example.net/realms/staff",
             "fabric",
@@ -146,6 +150,28 @@ public final class GoldenFileFixtures {
     public static final GatewaySettings GATEWAYS =
             new GatewaySettings(TestStateMachine.key(8), "vpn.example.org", 51_822, List.of(Address.parse("10.8.0.1")));
 
+    public static final String USER = User.idOf(PROVIDER.issuer(), "248289761001");
+    public static final SortedSet<String> GROUPS = TreePSet.of("on call", "staff");
+    public static final Provenance PROVENANCE =
+            new Provenance(OPERATOR.id().text(), "admin", List.of(USER), TIME, "ticket 7", LATER);
+    public static final Operator LIMITED_OPERATOR = new Operator(
+            OperatorId.of(8),
+            "ci",
+            OperatorRole.OPERATOR,
+            bytes(32, 0x52),
+            TreePSet.singleton("ci"),
+            USER,
+            LATER,
+            PROVENANCE);
+    public static final JoinRule JOIN_RULE = new JoinRule(
+            "ci",
+            "https://ci.example.net",
+            "fabric",
+            Map.of("sub", "repo:acme/*", "/run/ref", "main"),
+            TreePSet.singleton("ci"),
+            "JWKS",
+            "PEM");
+
     private GoldenFileFixtures() {}
 
     static Bytes bytes(int length, int value) {
@@ -193,9 +219,9 @@ public final class GoldenFileFixtures {
                         true,
                         Duration.ofMinutes(20),
                         new NodeName("db-1"),
-                        null,
-                        null,
-                        null));
+                        "ticket 7",
+                        "alice",
+                        GROUPS));
         commands.put(
                 "create-token-1-nulls",
                 new CreateToken(
@@ -352,7 +378,38 @@ public final class GoldenFileFixtures {
         commands.put("bypass-hub-1", new InternalCommand.BypassHub(NodeId.of(1), true));
         commands.put("move-devices-1", new InternalCommand.MoveDevices(NodeId.of(1), List.of(device.id())));
         commands.put("set-policy-1-none", new Command.SetPolicy(null, true));
+        addIdentityCommands(commands);
         return commands;
+    }
+
+    private static void addIdentityCommands(Map<String, Command> commands) {
+        commands.put(
+                "create-operator-1-limited",
+                new Command.CreateOperator(LIMITED_OPERATOR, "alice", Duration.ofDays(90), "ticket 7"));
+        commands.put("record-credential-use-1", new InternalCommand.RecordCredentialUse(OPERATOR.id(), TIME));
+        commands.put("grant-tag-1", new Command.GrantTag(NODE, "db-admin", Duration.ofHours(2), "ticket 7"));
+        commands.put("expire-tag-1", new InternalCommand.ExpireTag(NODE, "db-admin"));
+        commands.put("set-join-rules-1", new Command.SetJoinRules(List.of(JOIN_RULE)));
+        var discovering =
+                new JoinRule("ci", JOIN_RULE.issuer(), "fabric", JOIN_RULE.claims(), JOIN_RULE.tags(), null, null);
+        commands.put("set-join-rules-1-nulls", new Command.SetJoinRules(List.of(discovering)));
+        commands.put("admit-workload-1", new InternalCommand.AdmitWorkload(TOKEN, "ci", TIME, "repo:acme/shop", LATER));
+        commands.put("sign-in-user-1", new InternalCommand.SignInUser(USER, GROUPS, bytes(40, 0x6d)));
+        commands.put("enroll-node-1", new InternalCommand.EnrollNode(TOKEN, NodeRole.DEVICE));
+        commands.put("renew-sign-in-1", new InternalCommand.RenewSignIn(NODE));
+        commands.put("expire-sign-in-1", new InternalCommand.ExpireSignIn(NODE));
+        commands.put("recheck-user-1", new InternalCommand.RecheckUser(USER, REVISION, GROUPS));
+        commands.put("recheck-user-1-refused", new InternalCommand.RecheckUser(USER, REVISION, null));
+        commands.put("recheck-user-1-no-groups", new InternalCommand.RecheckUser(USER, REVISION, TreePSet.empty()));
+        commands.put(
+                "store-refresh-tokens-1",
+                new InternalCommand.StoreRefreshTokens(
+                        List.of(new InternalCommand.RefreshToken(USER, REVISION, bytes(40, 0x6e)))));
+        commands.put("remove-user-1", new Command.RemoveUser(USER, true));
+        commands.put("restore-user-1", new Command.RestoreUser(USER));
+        commands.put("rename-user-1", new Command.RenameUser(USER, "alice.smith"));
+        commands.put("set-user-groups-1", new Command.SetUserGroups(USER, GROUPS));
+        commands.put("set-policy-1-owners", TestStateMachine.allow("group:on call", "user:alice"));
     }
 
     /** Wraps a command with its time, actor and request ID, as stored in the Raft log. */
@@ -403,6 +460,8 @@ public final class GoldenFileFixtures {
                 new Event.TimeSet(LATER, TIME, List.of(NODE)),
                 new Event.PolicySet(3),
                 new Event.IdentityProviderSet(),
+                new Event.UserChanged(USER),
+                new Event.JoinRulesSet(),
                 new Event.TokenUsed(TokenId.of(2), NODE),
                 new Event.DnsChanged(DNS))) {
             outcomes.put(

@@ -1,5 +1,8 @@
 package io.wgfabric.core.internal.codec;
 
+import static io.wgfabric.core.internal.codec.GoldenFileFixtures.GROUPS;
+import static io.wgfabric.core.internal.codec.GoldenFileFixtures.TIME;
+import static io.wgfabric.core.internal.codec.GoldenFileFixtures.USER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -7,6 +10,10 @@ import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.net.Address;
+import io.wgfabric.api.node.NodeOwner;
+import io.wgfabric.api.node.TagGrant;
+import io.wgfabric.api.security.AccessItem;
+import io.wgfabric.api.security.UserInfo;
 import io.wgfabric.core.internal.command.Command;
 import java.io.IOException;
 import java.util.List;
@@ -21,9 +28,21 @@ class JacksonModulesTest {
     private final JsonMapper jackson3 = JsonMapper.builder().findAndAddModules().build();
 
     @Test
-    void commandsOutcomesAndNetmapsMatchFabricFormat() throws IOException {
-        for (Map<String, ?> values :
-                List.of(GoldenFileFixtures.commands(), GoldenFileFixtures.outcomes(), GoldenFileFixtures.netmaps())) {
+    void valuesMatchFabricFormat() throws IOException {
+        Map<String, ?> identities = Map.of(
+                "owner",
+                new NodeOwner(USER, "alice", GROUPS, TIME),
+                "grant",
+                new TagGrant(GoldenFileFixtures.NODE, "db", TIME, GoldenFileFixtures.PROVENANCE),
+                "user",
+                new UserInfo(USER, "alice", null, "alice", GROUPS, UserInfo.Status.ACTIVE, null, TIME, TIME, 1),
+                "item",
+                new AccessItem(AccessItem.Kind.JOIN_RULE, "ci", "ci", false, null, TIME, AccessItem.Action.KEEP));
+        for (Map<String, ?> values : List.of(
+                GoldenFileFixtures.commands(),
+                GoldenFileFixtures.outcomes(),
+                GoldenFileFixtures.netmaps(),
+                identities)) {
             for (Object value : values.values()) {
                 String expected = StateCodec.MAPPER.writeValueAsString(value);
                 assertEquals(expected, jackson2.writeValueAsString(value));

@@ -15,6 +15,7 @@ import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.state.KeyRotation;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.RemovedNode;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.security.Actor;
@@ -40,6 +41,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -334,5 +336,25 @@ class NodeExpiryAndRotationTest {
                 "rotation must wait, because an offline node's tunnels may still carry traffic");
         advance(Duration.ofSeconds(2));
         assertEquals(KeyRotation.Phase.REKEY_MAIN, phase());
+    }
+
+    @Test
+    void endsTemporaryTagsAndSignInsOnTime() {
+        Actor alice = TestStateMachine.userActor("1", "alice", null);
+        submit(TestStateMachine.allowUserNodes(1, Duration.ofSeconds(60), false));
+        submit(alice, TestStateMachine.signIn(alice, TestStateMachine.STAFF));
+        submit(alice, new InternalCommand.EnrollNode(TokenId.of(1), NodeRole.PEER));
+        submit(TestStateMachine.joinNode(TokenId.of(1), 1, NodeRole.PEER));
+        submit(new Command.GrantTag(NODE, "db", Duration.ofSeconds(30), "incident"));
+        Supplier<Node> node = () -> fabric.view().node(NODE).orElseThrow();
+
+        advance(Duration.ofSeconds(29));
+        assertEquals(Set.of("db"), node.get().tags());
+        advance(Duration.ofSeconds(1));
+        assertEquals(Set.of(), node.get().tags());
+        advance(Duration.ofSeconds(29));
+        assertTrue(node.get().isActive());
+        advance(Duration.ofSeconds(1));
+        assertTrue(node.get().isExpired());
     }
 }

@@ -10,6 +10,7 @@ import io.wgfabric.api.internal.state.KeyRotation;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.internal.state.OperatorId;
+import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
@@ -17,6 +18,7 @@ import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.api.node.TagGrant;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.command.Command;
@@ -29,15 +31,21 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.SortedSet;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.pcollections.TreePSet;
 
 /** Generates random commands that are usually valid in the current state. Node IDs are never reused. */
 final class RandomStateCommandGenerator {
     static final Actor SYSTEM = Actor.system("simulation");
 
     private static final NodeEndpoints ENDPOINTS = new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821);
+
+    private static final List<String> NAMES = List.of("alice", "bob", "carol");
+    private static final List<String> TAGS = List.of("db", "web");
 
     record GeneratedCommand(Actor actor, Command command) {}
 
@@ -56,7 +64,7 @@ final class RandomStateCommandGenerator {
     }
 
     GeneratedCommand next(FabricState state, SplittableRandom random) {
-        int roll = random.nextInt(20);
+        int roll = random.nextInt(28);
         if (roll < 4 || state.tokens().isEmpty()) {
             return new GeneratedCommand(SYSTEM, createToken(random));
         }
@@ -65,6 +73,9 @@ final class RandomStateCommandGenerator {
         }
         List<Node> nodes = new ArrayList<>(state.nodes().values());
         Node node = nodes.get(random.nextInt(nodes.size()));
+        if (roll >= 20) {
+            return roll < 25 ? userCommand(state, node, random) : grantCommand(state, node, random);
+        }
         return new GeneratedCommand(
                 SYSTEM,
                 switch (roll) {
@@ -80,6 +91,89 @@ final class RandomStateCommandGenerator {
                     case 17 -> new InternalCommand.RecordRejection("192.0.2.7", CommandRejection.Reason.NOT_ALLOWED, 1);
                     default -> advanceRotation(nodes, node, random);
                 });
+    }
+
+    private GeneratedCommand userCommand(FabricState state, Node node, SplittableRandom random) {
+        if (Objects.requireNonNull(state.cluster()).provider() == null || random.nextInt(20) == 0) {
+            return new GeneratedCommand(
+                    SYSTEM,
+                    random.nextInt(5) == 0
+                            ? new Command.SetIdentityProvider(null)
+                            : TestStateMachine.allowUserNodes(3, Duration.ofSeconds(10 + random.nextInt(200)), false));
+        }
+        Actor actor = randomUser(random);
+        NodeId owned = state.nodes().values().stream()
+                .filter(each -> each.isOwnedBy(actor.id()))
+                .findFirst()
+                .orElse(node)
+                .id();
+        SortedSet<String> groups = TreePSet.of(random.nextInt(5) == 0 ? "guests" : "staff", pick(TAGS, random));
+        int roll = random.nextInt(16);
+        if (roll < 3 || state.access().users().isEmpty()) {
+            return new GeneratedCommand(actor, TestStateMachine.signIn(actor, groups));
+        }
+        if (roll < 8) {
+            return new GeneratedCommand(
+                    actor,
+                    roll < 7
+                            ? new InternalCommand.EnrollNode(TokenId.of(++tokenCount), NodeRole.PEER)
+                            : new InternalCommand.RenewSignIn(owned));
+        }
+        User user = pick(List.copyOf(state.access().users().values()), random);
+        User.Session session = user.session();
+        return new GeneratedCommand(
+                SYSTEM,
+                switch (roll) {
+                    case 8 -> new InternalCommand.ExpireSignIn(owned);
+                    case 9 -> new Command.RenameUser(user.id(), pick(NAMES, random) + random.nextInt(2));
+                    case 10 -> new Command.RemoveUser(user.id(), random.nextBoolean());
+                    case 11, 12 -> new Command.RestoreUser(user.id());
+                    default ->
+                        session == null
+                                ? new Command.SetUserGroups(user.id(), groups)
+                                : new InternalCommand.RecheckUser(
+                                        user.id(), session.revision(), random.nextInt(3) == 0 ? null : groups);
+                });
+    }
+
+    /** Users create the grants, so that removing a user has something to revoke. */
+    private GeneratedCommand grantCommand(FabricState state, Node node, SplittableRandom random) {
+        String tag = pick(TAGS, random);
+        int roll = random.nextInt(8);
+        if (roll == 0 && !state.access().tagGrants().isEmpty()) {
+            TagGrant grant = pick(state.access().tagGrants(), random);
+            return new GeneratedCommand(SYSTEM, new InternalCommand.ExpireTag(grant.node(), grant.tag()));
+        }
+        if (roll == 1 && !state.access().joinRules().isEmpty()) {
+            Instant version = state.access().joinRules().get(0).provenance().created();
+            return new GeneratedCommand(
+                    SYSTEM,
+                    new InternalCommand.AdmitWorkload(
+                            TokenId.of(++tokenCount),
+                            "ci",
+                            version,
+                            "job",
+                            state.time().plusSeconds(60)));
+        }
+        return new GeneratedCommand(
+                randomUser(random),
+                switch (roll) {
+                    case 1, 2 -> TestStateMachine.setJoinRule(tag);
+                    case 3 ->
+                        TestStateMachine.createOwnedToken(++tokenCount, pick(NAMES, random), TreePSet.singleton(tag));
+                    case 4 -> new Command.TagNode(node.id(), TreePSet.singleton(tag));
+                    default ->
+                        new Command.GrantTag(node.id(), tag, Duration.ofSeconds(1 + random.nextInt(60)), "incident");
+                });
+    }
+
+    /** The name is independent of the subject, as at a provider whose users choose their names. */
+    private static Actor randomUser(SplittableRandom random) {
+        return TestStateMachine.userActor(Integer.toString(random.nextInt(2)), pick(NAMES, random), OperatorRole.ADMIN);
+    }
+
+    private static <T> T pick(List<T> values, SplittableRandom random) {
+        return values.get(random.nextInt(values.size()));
     }
 
     private Command createToken(SplittableRandom random) {
@@ -132,7 +226,7 @@ final class RandomStateCommandGenerator {
 
     private static Command endQuarantine(List<Node> nodes, Node fallback) {
         for (Node node : nodes) {
-            if (!node.isActive()) {
+            if (node.isQuarantined()) {
                 Instant until = node.status().until();
                 return until == null
                         ? new Command.ReleaseNode(node.id())

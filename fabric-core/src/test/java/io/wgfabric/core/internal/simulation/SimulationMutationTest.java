@@ -103,6 +103,12 @@ class SimulationMutationTest {
                         "",
                         "quarantine ended early"),
                 mutant(
+                        "nodes do not follow their owner",
+                        CORE + "state/UserHandler.java",
+                        "node.withOwner(user.toOwner(expires));",
+                        "node;",
+                        "stale copy of its owner"),
+                mutant(
                         "agent accepts an older revision",
                         API + "common/StateVersion.java",
                         "return compareTo(other) < 0;",

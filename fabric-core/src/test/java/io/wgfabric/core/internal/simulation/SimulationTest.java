@@ -1,12 +1,17 @@
 package io.wgfabric.core.internal.simulation;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.core.internal.codec.StateCodec;
+import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.state.CommandRegistry;
+import io.wgfabric.core.internal.state.TestStateMachine;
 import io.wgfabric.core.internal.state.model.FabricState;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -29,6 +34,10 @@ class SimulationTest {
             "quarantine-node accepted",
             "release-node accepted",
             "end-quarantine node-wrong-state",
+            "enroll-node accepted",
+            "recheck-user accepted",
+            "remove-user accepted",
+            "grant-tag accepted",
             "publish-key accepted",
             "advance-rotation accepted");
 
@@ -51,5 +60,35 @@ class SimulationTest {
 
         assertEquals(digest, StateCodec.digest(Simulation.run(1)));
         assertNotEquals(digest, StateCodec.digest(Simulation.run(2)));
+    }
+
+    /** Without a network, a run is long enough for users to lose and regain their access many times. */
+    @Test
+    void accessInvariantsHoldInLongRuns() {
+        Set<String> missing = new TreeSet<>(Set.of(
+                "admit-workload",
+                "expire-sign-in",
+                "expire-tag",
+                "rename-user",
+                "renew-sign-in",
+                "restore-user",
+                "set-user-groups"));
+        for (long seed = FIRST_SEED; seed < FIRST_SEED + 4; seed++) {
+            var random = new SplittableRandom(seed);
+            var generator = new RandomStateCommandGenerator();
+            TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/16");
+            for (int step = 0; step < 2_000; step++) {
+                machine.now = machine.now.plusSeconds(1);
+                var next = generator.next(machine.state, random);
+                if (machine.apply(next.actor(), next.command()) instanceof CommandOutcome.Accepted) {
+                    missing.remove(CommandRegistry.tag(next.command()).replace("/1", ""));
+                }
+                assertDoesNotThrow(
+                        () -> StateMachineInvariantChecker.checkAccess(machine.state),
+                        "seed " + seed + ", step " + step);
+            }
+            assertEquals(machine.state, StateCodec.decodeState(StateCodec.encode(machine.state)), "seed " + seed);
+        }
+        assertEquals(Set.of(), missing, "commands that no run accepted");
     }
 }

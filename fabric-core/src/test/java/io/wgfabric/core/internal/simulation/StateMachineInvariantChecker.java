@@ -2,6 +2,7 @@ package io.wgfabric.core.internal.simulation;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.AuditEntry;
@@ -12,13 +13,17 @@ import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Token;
+import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.net.Address;
+import io.wgfabric.api.node.NodeOwner;
+import io.wgfabric.api.node.TagGrant;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.core.internal.state.FabricStateMachine.ApplyResult;
+import io.wgfabric.core.internal.state.model.AccessTable;
 import io.wgfabric.core.internal.state.model.AuditLogHashChain;
 import io.wgfabric.core.internal.state.model.CommandEnvelope;
 import io.wgfabric.core.internal.state.model.FabricState;
@@ -83,6 +88,7 @@ final class StateMachineInvariantChecker {
         assertEquals(stateByRevision.size(), after.revision().number(), "revisions are not consecutive");
         stateByRevision.add(after);
         checkAuditChain(before, after);
+        checkAccess(after);
         assertFalse(after.time().isAfter(trueTime), "cluster time " + after.time() + " is ahead of " + trueTime);
         checkNoEarlyExpiry(envelope.command(), result.outcome());
         if (result.outcome() instanceof CommandOutcome.Accepted
@@ -104,6 +110,37 @@ final class StateMachineInvariantChecker {
                         && AuditLogHashChain.verify(oldChain.lastHash(), entry)
                         && entry.hash().equals(newChain.lastHash()),
                 "audit chain is broken at entry " + entry.number());
+    }
+
+    /** Checks that the nodes agree with the users and the temporary tags. */
+    static void checkAccess(FabricState state) {
+        AccessTable access = state.access();
+        access.users()
+                .forEach((id, user) -> assertEquals(id, access.userNames().get(user.name()), "name is not unique"));
+        assertEquals(access.users().size(), access.userNames().size(), "a former user name is still taken");
+        for (Node node : state.nodes().values()) {
+            NodeOwner owner = node.owner();
+            if (owner == null) {
+                assertFalse(node.isExpired(), "node without an owner has expired");
+                continue;
+            }
+            User user = Objects.requireNonNull(access.users().get(owner.id()));
+            assertEquals(user.toOwner(owner.expires()), owner, "node has a stale copy of its owner");
+            assertNull(user.removed(), "removed user owns a node");
+            if (node.isActive()) {
+                assertNull(
+                        user.accessProblem(
+                                Objects.requireNonNull(state.cluster()).provider()),
+                        "active node has an owner without access");
+            }
+        }
+        for (TagGrant grant : access.tagGrants()) {
+            assertTrue(
+                    state.find(grant.node())
+                            .filter(node -> node.tags().contains(grant.tag()))
+                            .isPresent(),
+                    "grant has outlasted its tag");
+        }
     }
 
     private static long auditCount(FabricState state) {

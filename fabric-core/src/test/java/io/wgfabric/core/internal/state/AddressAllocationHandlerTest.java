@@ -177,8 +177,8 @@ class AddressAllocationHandlerTest {
                 instanceof CommandOutcome.Accepted;
 
         assertEquals(role == OperatorRole.ADMIN, added);
-        assertEquals(role != OperatorRole.VIEWER, reserved);
-        assertEquals(role != OperatorRole.VIEWER, released);
+        assertEquals(role == OperatorRole.OPERATOR || role == OperatorRole.ADMIN, reserved);
+        assertEquals(role == OperatorRole.OPERATOR || role == OperatorRole.ADMIN, released);
     }
 
     @Test

@@ -3,11 +3,14 @@ package io.wgfabric.core.internal.state;
 import static io.wgfabric.core.internal.codec.GoldenFileFixtures.ENDPOINTS;
 import static io.wgfabric.core.internal.codec.GoldenFileFixtures.KEYS;
 import static io.wgfabric.core.internal.codec.GoldenFileFixtures.LATER;
+import static io.wgfabric.core.internal.codec.GoldenFileFixtures.LIMITED_OPERATOR;
 import static io.wgfabric.core.internal.codec.GoldenFileFixtures.NODE;
 import static io.wgfabric.core.internal.codec.GoldenFileFixtures.OPERATOR;
+import static io.wgfabric.core.internal.codec.GoldenFileFixtures.PROVENANCE;
 import static io.wgfabric.core.internal.codec.GoldenFileFixtures.SERVICES;
 import static io.wgfabric.core.internal.codec.GoldenFileFixtures.TIME;
 import static io.wgfabric.core.internal.codec.GoldenFileFixtures.TOKEN;
+import static io.wgfabric.core.internal.codec.GoldenFileFixtures.USER;
 import static io.wgfabric.core.internal.codec.GoldenFileFixtures.key;
 
 import io.wgfabric.api.AuditEntry;
@@ -25,6 +28,7 @@ import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.DeviceTunnelOptions;
+import io.wgfabric.api.internal.state.JoinRule;
 import io.wgfabric.api.internal.state.KeyRotation;
 import io.wgfabric.api.internal.state.MeshSettings;
 import io.wgfabric.api.internal.state.Node;
@@ -37,12 +41,14 @@ import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.SigningKeyVersions;
 import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.internal.state.Topology;
+import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.node.NodeState;
+import io.wgfabric.api.node.TagGrant;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Provenance;
@@ -57,7 +63,6 @@ import io.wgfabric.core.internal.state.model.IdempotencyTable;
 import io.wgfabric.core.internal.state.model.NodeTable;
 import io.wgfabric.core.internal.state.model.TombstoneTable;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -65,12 +70,15 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.TreePMap;
+import org.pcollections.TreePSet;
 
 /**
  * Sample cluster states whose encoded snapshots are compared with the golden files. They are built by hand so that
  * changes to command handlers cannot affect them.
  */
 public final class GoldenSnapshotFixtures {
+    private static final Provenance BY_SYSTEM = new Provenance("test", "test", List.of(), TIME, null, null);
+
     private GoldenSnapshotFixtures() {}
 
     /** Returns the sample cluster states for snapshot format tests. The keys are golden file names. */
@@ -93,6 +101,7 @@ public final class GoldenSnapshotFixtures {
         });
         states.put("state-1-provider", withProvider);
         states.put("state-1-names", withNameOrigins());
+        states.put("state-1-users", withUsers());
         return states;
     }
 
@@ -217,6 +226,64 @@ public final class GoldenSnapshotFixtures {
                 base.nodes().plus(NODE, hub.withRouting(hub.routing().withBypassed(true))));
     }
 
+    /** Returns a state with users, their nodes, token and credential, a join rule and a temporary tag. */
+    private static FabricState withUsers() {
+        var session = new User.Session(new Revision(40), TIME, Bytes.parseHex("01aadd"), true);
+        var alice = new User(
+                USER,
+                GoldenFileFixtures.PROVIDER.issuer(),
+                "248289761001",
+                "alice",
+                GoldenFileFixtures.GROUPS,
+                TIME,
+                session,
+                null);
+        var local = new User(User.idOf("", "bob"), "", "bob", "bob", TreePSet.empty(), TIME, null, null);
+        var removed = new User(User.idOf("", "eve"), "", "eve", "eve", TreePSet.empty(), TIME, null, LATER);
+        Actor withoutRole =
+                Actor.user(new Actor.User(alice.issuer(), alice.subject(), alice.name(), null), "192.0.2.1");
+        var token = new Token(
+                TokenId.of(6),
+                NodeRole.PEER,
+                TIME,
+                TIME,
+                LATER,
+                1,
+                0,
+                TreePSet.empty(),
+                null,
+                false,
+                null,
+                TreePSet.empty(),
+                false,
+                null,
+                null,
+                USER,
+                Token.Origin.SIGN_IN,
+                PROVENANCE);
+        return ClusterStateFixtures.modify(withDevice(null), draft -> {
+            for (Node node : draft.nodes().values()) {
+                if (node.role() == NodeRole.DEVICE) {
+                    draft.updateNode(node.withOwner(local.toOwner(null)));
+                } else if (node.role() == NodeRole.PEER) {
+                    draft.updateNode(node.withOwner(alice.toOwner(LATER))
+                            .withState(
+                                    NodeState.EXPIRED,
+                                    LATER,
+                                    MessageCode.USER_NOT_CONFIRMED.with("alice"),
+                                    null,
+                                    withoutRole));
+                }
+            }
+            draft.tokens = draft.tokens.plus(token.id(), token);
+            draft.operators = draft.operators.plus(LIMITED_OPERATOR.id(), LIMITED_OPERATOR);
+            draft.access = AccessTable.of(
+                    List.of(alice, local, removed),
+                    List.of(new JoinRule.StoredJoinRule(GoldenFileFixtures.JOIN_RULE, PROVENANCE)),
+                    List.of(new TagGrant(NODE, "core", LATER, PROVENANCE)));
+        });
+    }
+
     private static FabricState withNameOrigins() {
         Token named = new Token(
                 TokenId.of(6),
@@ -236,7 +303,7 @@ public final class GoldenSnapshotFixtures {
                 new NodeName("db-1"),
                 null,
                 Token.Origin.OPERATOR,
-                new Provenance("test", "test", List.of(), Instant.EPOCH, null, null));
+                BY_SYSTEM);
         return ClusterStateFixtures.modify(baseState(), draft -> {
             draft.tokens = draft.tokens.plus(named.id(), named);
             for (Node node : draft.nodes().values()) {
@@ -254,7 +321,7 @@ public final class GoldenSnapshotFixtures {
                 new NodeName("shop-7"),
                 new TreeSet<>(),
                 new Node.Enrollment(
-                        NodeRole.DEVICE, List.of(), null, TIME, false, null, Duration.ofDays(90), null, null),
+                        NodeRole.DEVICE, List.of(), null, TIME, false, null, Duration.ofDays(90), null, BY_SYSTEM),
                 new Node.Status(NodeState.ACTIVE, TIME, Message.text("joined"), null, Actor.system("test")),
                 new Node.KeyState(new NodePublicKeys(key(9), key(9)), null, null),
                 new Node.Connectivity(
@@ -310,7 +377,7 @@ public final class GoldenSnapshotFixtures {
                         TreePMap.singleton("token-key", Bytes.parseHex("302a")),
                         sealing,
                         signing),
-                TreePMap.singleton(OPERATOR.id(), OPERATOR),
+                TreePMap.singleton(OPERATOR.id(), OPERATOR.withProvenance(BY_SYSTEM)),
                 NodeTable.of(List.of(manager, peer)),
                 new FabricState.RemovalHistory(
                         TreePMap.singleton(NodeId.of(99), new Revision(7)),
@@ -346,7 +413,7 @@ public final class GoldenSnapshotFixtures {
                 null,
                 null,
                 Token.Origin.OPERATOR,
-                new Provenance("test", "test", List.of(), Instant.EPOCH, null, null));
+                BY_SYSTEM);
         Token unlimited = unlimitedToken(5, false, false, null);
         return TreePMap.singleton(used.id(), used).plus(unlimited.id(), unlimited);
     }
@@ -372,7 +439,7 @@ public final class GoldenSnapshotFixtures {
                 null,
                 null,
                 Token.Origin.OPERATOR,
-                new Provenance("test", "test", List.of(), Instant.EPOCH, null, null));
+                BY_SYSTEM);
     }
 
     private static AddressAllocator addresses(TreePMap<Address, NodeId> leases, List<Prefix> pools) {

@@ -1,5 +1,6 @@
 package io.wgfabric.core.internal.state;
 
+import static io.wgfabric.core.internal.state.TestStateMachine.STAFF;
 import static io.wgfabric.core.internal.state.TestStateMachine.SYSTEM;
 import static io.wgfabric.core.internal.state.TestStateMachine.peerActor;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
@@ -13,6 +14,7 @@ import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.state.KeyRotation;
 import io.wgfabric.api.internal.state.MeshSettings;
@@ -20,12 +22,14 @@ import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.internal.state.OperatorId;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.Topology;
+import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.codec.CodecException;
+import io.wgfabric.core.internal.codec.GoldenFileFixtures;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
@@ -47,6 +51,11 @@ import tools.jackson.databind.node.ObjectNode;
 
 /** Tests that a command with a missing field never makes the state machine throw. */
 class MalformedCommandTest {
+    private static final Actor ALICE = TestStateMachine.userActor("1", "alice", null);
+    private static final String BOB = User.idOf("", "bob");
+
+    /** The revision at which {@link #ALICE} signs in. */
+    private static final Revision SESSION = new Revision(3);
 
     static Stream<Command> commands() {
         NodeEndpoints endpoints = new NodeEndpoints(List.of(), 51820, 51821);
@@ -87,6 +96,26 @@ class MalformedCommandTest {
                 new Command.RetireSigningKey(SigningKeyType.TOKEN, 1),
                 new Command.SetMeshSettings(new MeshSettings(Topology.HUB, Duration.ofDays(30))),
                 new InternalCommand.SetPresharedKeys(1, 1, Bytes.of(new byte[9])),
+                TestStateMachine.allowUserNodes(1, Duration.ofDays(1), true),
+                TestStateMachine.createOwnedToken(5, "bob", STAFF),
+                TestStateMachine.signIn(ALICE, STAFF),
+                TestStateMachine.setJoinRule("other"),
+                new InternalCommand.AdmitWorkload(
+                        TokenId.of(5), "ci", TestStateMachine.START, "job", TestStateMachine.START.plusSeconds(60)),
+                new InternalCommand.EnrollNode(TokenId.of(5), NodeRole.PEER),
+                new InternalCommand.RenewSignIn(NodeId.of(1)),
+                new InternalCommand.ExpireSignIn(NodeId.of(1)),
+                new InternalCommand.RecheckUser(ALICE.id(), SESSION, STAFF),
+                new InternalCommand.StoreRefreshTokens(
+                        List.of(new InternalCommand.RefreshToken(ALICE.id(), SESSION, Bytes.of(new byte[9])))),
+                new Command.RemoveUser(BOB, true),
+                new Command.RestoreUser(BOB),
+                new Command.RenameUser(BOB, "robert"),
+                new Command.SetUserGroups(BOB, STAFF),
+                new Command.GrantTag(NodeId.of(1), "db", Duration.ofHours(1), "incident"),
+                new InternalCommand.ExpireTag(NodeId.of(1), "db"),
+                new Command.CreateOperator(GoldenFileFixtures.LIMITED_OPERATOR, "bob", Duration.ofDays(1), "CI"),
+                new InternalCommand.RecordCredentialUse(OperatorId.of(1), TestStateMachine.START),
                 new Command.SetHub(NodeId.of(1), true),
                 new InternalCommand.AdvertiseRoutes(NodeId.of(1), List.of(Prefix.parse("192.168.7.0/24"))),
                 new Command.ApproveRoutes(NodeId.of(1), List.of(Prefix.parse("192.168.7.0/24"))));
@@ -96,10 +125,20 @@ class MalformedCommandTest {
     @MethodSource("commands")
     void missingFieldNeverMakesStateMachineThrow(Command command) {
         TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
-        TokenId token = machine.token(1, NodeRole.PEER, 0);
-        machine.join(token, 1).orThrow();
+        machine.commit(TestStateMachine.allowUserNodes(2, Duration.ofDays(1), false));
+        machine.commit(ALICE, TestStateMachine.signIn(ALICE, STAFF));
+        assertEquals(SESSION, machine.state.revision());
+        machine.commit(TestStateMachine.setJoinRule("ci"));
+        machine.commit(TestStateMachine.createOwnedToken(1, "bob", STAFF));
+        machine.join(TokenId.of(1), 1).orThrow();
         machine.commit(new Command.RotateNodeKey(NodeId.of(1)));
-        CommandEnvelope envelope = TestStateMachine.envelope(machine.now, SYSTEM, new RequestId("damaged"), command);
+        for (Actor actor : List.of(SYSTEM, ALICE)) {
+            applyWithoutEachField(
+                    machine, TestStateMachine.envelope(machine.now, actor, new RequestId("damaged"), command));
+        }
+    }
+
+    private static void applyWithoutEachField(TestStateMachine machine, CommandEnvelope envelope) {
         JsonNode root = Json.mapper().readTree(StateCodec.encode(envelope));
         List<byte[]> mutants = new ArrayList<>();
         for (Runnable mutation : fieldRemovals(root)) {
@@ -149,6 +188,9 @@ class MalformedCommandTest {
                 paths.add(path);
                 collectPaths(field.getValue(), path, paths);
             });
+        } else if (node instanceof ArrayNode array && !array.isEmpty()) {
+            collectPaths(
+                    array.get(0), Stream.concat(prefix.stream(), Stream.of("0")).toList(), paths);
         }
     }
 

@@ -1,6 +1,7 @@
 package io.wgfabric.core.internal.state;
 
 import static io.wgfabric.core.internal.state.TestStateMachine.ADMIN;
+import static io.wgfabric.core.internal.state.TestStateMachine.STAFF;
 import static io.wgfabric.core.internal.state.TestStateMachine.messageOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -9,6 +10,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
@@ -25,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.pcollections.TreePSet;
 
 class TenantIsolationCheckerTest {
     private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
@@ -147,5 +150,24 @@ class TenantIsolationCheckerTest {
         Command policy = new Command.SetPolicy(new AccessPolicy(null, List.of(), List.of(emptyTest)));
         assertRejected("checks nothing", policy);
         machine.commit(new InternalCommand.AddTenant("tenant:a"));
+    }
+
+    @Test
+    void ownersGrantsAndJoinRulesCannotConnectTenants() {
+        createTenants("a", "b");
+        machine.commit(addRule("group:staff", "tag:tenant:b", false));
+        machine.commit(addRule("user:root", "tag:tenant:b", false));
+        assertRejected("rule 3", TestStateMachine.createOwnedToken(3, "alice", STAFF, "tenant:a"));
+        machine.commit(TestStateMachine.createOwnedToken(3, "alice", TreePSet.singleton("sales"), "tenant:a"));
+        machine.join(TokenId.of(3), 3).orThrow();
+        machine.commit(new Command.RevokeToken(TokenId.of(3), false));
+        String alice = User.idOf("", "alice");
+
+        assertRejected("rule 3", new Command.SetUserGroups(alice, STAFF));
+        assertRejected("rule 3", TestStateMachine.createOwnedToken(4, "alice", STAFF));
+        assertRejected("rule 4", new Command.RenameUser(alice, "root"));
+        assertRejected("--merge-tenants", addRule("group:sales", "tag:tenant:b", false));
+        assertRejected("only one", new Command.GrantTag(NodeId.of(1), "tenant:b", Duration.ofHours(1), "support"));
+        assertRejected("only one", TestStateMachine.setJoinRule("tenant:a", "tenant:b"));
     }
 }

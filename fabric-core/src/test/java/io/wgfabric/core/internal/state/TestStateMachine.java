@@ -11,6 +11,8 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.state.IdentityProvider;
+import io.wgfabric.api.internal.state.JoinRule;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.internal.state.OperatorId;
@@ -21,6 +23,9 @@ import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.policy.AccessRule;
+import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.codec.StateCodec;
@@ -37,17 +42,22 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import org.pcollections.TreePSet;
 
 /** A state machine for tests, with a settable clock and helpers for common commands. */
 public final class TestStateMachine {
     public static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
     public static final Bytes MANAGER_KEY = Bytes.of(new byte[ManagerEndpoints.KEY_BYTES]);
     public static final Actor SYSTEM = Actor.system("test");
+    public static final SortedSet<String> STAFF = TreePSet.singleton("staff");
     static final Actor ADMIN = new Actor(Actor.Kind.OPERATOR, OperatorId.of(1).text(), "");
+    private static final String ISSUER = "https://id.example.net";
 
     public FabricState state = FabricState.empty();
     public Instant now = START;
@@ -157,6 +167,62 @@ public final class TestStateMachine {
                 null,
                 null,
                 null);
+    }
+
+    /** Returns the command for an unlimited peer token. */
+    public static Command createOwnedToken(
+            long id, @Nullable String owner, @Nullable SortedSet<String> groups, String... tags) {
+        return new InternalCommand.CreateToken(
+                TokenId.of(id),
+                NodeRole.PEER,
+                null,
+                Duration.ofHours(1),
+                0,
+                TreePSet.of(tags),
+                null,
+                false,
+                false,
+                null,
+                null,
+                null,
+                owner,
+                groups);
+    }
+
+    /** Returns the command that lets each member of the group {@code staff} own nodes. */
+    public static Command allowUserNodes(int maxPerUser, Duration expiry, boolean trustNames) {
+        var nodes = new IdentityProvider.UserNodes(STAFF, maxPerUser, expiry, trustNames);
+        return new Command.SetIdentityProvider(new IdentityProvider(
+                ISSUER,
+                "fabric",
+                List.of("openid"),
+                "groups",
+                Map.of(),
+                Duration.ofMinutes(5),
+                null,
+                null,
+                null,
+                nodes));
+    }
+
+    public static Actor userActor(String subject, String name, @Nullable OperatorRole role) {
+        return Actor.user(new Actor.User(ISSUER, subject, name, role), "192.0.2.1");
+    }
+
+    public static Command signIn(Actor user, SortedSet<String> groups) {
+        return new InternalCommand.SignInUser(user.id(), groups, Bytes.of(new byte[9]));
+    }
+
+    /** Returns the command that makes {@code ci} the only join rule. */
+    public static Command setJoinRule(String... tags) {
+        return new Command.SetJoinRules(
+                List.of(new JoinRule("ci", ISSUER, "fabric", Map.of("sub", "job"), TreePSet.of(tags), null, null)));
+    }
+
+    /** Returns the command for a policy with one rule. */
+    public static Command allow(String from, String to) {
+        var rule = new AccessRule(List.of(PolicySelector.parse(from)), List.of(PolicySelector.parse(to)), null);
+        return new Command.SetPolicy(new AccessPolicy(null, List.of(rule), null));
     }
 
     public CommandOutcome join(TokenId token, long node) {

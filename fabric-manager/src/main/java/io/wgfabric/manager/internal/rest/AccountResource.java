@@ -15,6 +15,7 @@ import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.RemovedNode;
 import io.wgfabric.api.internal.state.User;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.InternalCommand;
@@ -41,6 +42,7 @@ import io.wgfabric.protocol.internal.wire.EnrollmentMessages.NodeSignInResult;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -217,10 +219,18 @@ final class AccountResource {
     /** Another user's node is not found, so that its name is not revealed. */
     private void change(RestExchange exchange, Function<NodeId, Command> command) {
         String idOrName = exchange.pathParam("id");
-        Node node = ownNodes(exchange, context.fabric().view())
+        FabricStateView current = context.fabric().view();
+        Node node = ownNodes(exchange, current)
                 .filter(own ->
                         own.id().text().equals(idOrName) || own.name().text().equals(idOrName))
                 .findFirst()
+                // The retry of a removal must get the original outcome.
+                .or(() -> Optional.of(idOrName)
+                        .filter(NodeId::isValid)
+                        .map(NodeId::new)
+                        .flatMap(current::removedNode)
+                        .map(RemovedNode::node)
+                        .filter(removed -> removed.isOwnedBy(exchange.actor().id())))
                 .orElseThrow(() ->
                         new ProblemDetailsException(404, Reason.NODE_UNKNOWN, "you own no such node; reload the page"));
         support.respondToCommand(exchange, command.apply(node.id()), 200, view -> account(exchange, view));

@@ -81,7 +81,9 @@ class GeneratedReferenceTest {
         Pattern java = Pattern.compile("Exception|constructor|Immutable|Thread-safe|\\w\\(\\)|MAX_|\\{@");
         assertEquals(
                 List.of(),
-                DOCUMENT.findValuesAsString("description").stream()
+                DOCUMENT.findValues("description").stream()
+                        // A schema can have a property of that name, which has a description of its own.
+                        .map(value -> (value.isObject() ? value.path("description") : value).asString())
                         .filter(java.asPredicate())
                         .toList(),
                 "move remarks for Java callers to a second paragraph");

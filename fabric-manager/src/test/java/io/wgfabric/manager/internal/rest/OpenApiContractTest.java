@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
@@ -28,14 +29,13 @@ import tools.jackson.databind.node.ObjectNode;
 
 /** Tests the OpenAPI document and the guarantees that it makes for all routes. */
 class OpenApiContractTest extends ManagerTestBase {
-    private static final Pattern AGENT_ROUTES = Pattern.compile(
-            "\\w+ /v1/(join|heartbeat|probe-results|nodes/\\{id}/(keys|endpoints|ipv6|certificate|preshared-keys))");
+    private static final Pattern AGENT_ROUTES = Pattern.compile("\\w+ /v1/(join(/.+)?|heartbeat|probe-results"
+            + "|nodes/\\{id}/(keys|endpoints|ipv6|certificate|preshared-keys))");
 
     private OpenApiValidator openApi;
 
     @BeforeEach
     void start() throws Exception {
-        ApiAuthorizationFixture.registerManagerKey(manager);
         openApi = OpenApiValidator.of(manager);
     }
 
@@ -139,6 +139,8 @@ class OpenApiContractTest extends ManagerTestBase {
 
     @Test
     void pagesAddUpToFullList() throws Exception {
+        // Each request would otherwise change the last use of the credential.
+        manager.clock.freeze();
         List<TunnelStatus> pairs = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
             NodeId node = ApiAuthorizationFixture.newNode(manager);
@@ -146,7 +148,7 @@ class OpenApiContractTest extends ManagerTestBase {
                     .build();
             manager.context.presence().recordHeartbeat(node, heartbeat);
             pairs.add(TunnelStatus.direct(node, null)); // null: the handshake age would change between responses
-            manager.issueToken(NodeRole.PEER, 1);
+            manager.issueToken(CreateTokenRequest.builder().owner("user" + i).build());
         }
         Heartbeat withPairs = Heartbeat.builder(1, Revision.ZERO, Revision.ZERO, "1", "test")
                 .peers(3)
@@ -235,6 +237,9 @@ class OpenApiContractTest extends ManagerTestBase {
     private record AuthorizedCaller(TestRestClient client, NodeId node) {}
 
     private AuthorizedCaller authorizedCaller(String route) throws Exception {
+        if (openApi.isForAccounts(route)) {
+            return new AuthorizedCaller(manager.identities().newAccount().client(), manager.context.self());
+        }
         if (openApi.isForOperators(route)) {
             NodeId node = ApiAuthorizationFixture.newNode(manager);
             SampleRequests.prepare(route, node, manager);

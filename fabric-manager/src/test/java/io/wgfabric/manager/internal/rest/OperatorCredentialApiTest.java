@@ -5,11 +5,18 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.security.OperatorRole;
+import io.wgfabric.api.security.Provenance;
 import io.wgfabric.core.internal.crypto.OperatorCredential;
+import io.wgfabric.manager.internal.rest.messages.ApiRequests;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
 class OperatorCredentialApiTest extends ManagerTestBase {
@@ -69,5 +76,38 @@ class OperatorCredentialApiTest extends ManagerTestBase {
 
         assertStatus(409, response);
         assertTrue(response.body().contains("last-admin"), response.body());
+    }
+
+    @Test
+    void readsAreRecordedHourlyUntilTheCredentialExpires() throws Exception {
+        manager.clock.freeze();
+        OperatorCredential credential = OperatorCredential.generate();
+        var request = new ApiRequests.CreateOperatorRequest(
+                credential.id(), "monitor", "viewer", credential.hash(), null, null, 7_200L, null);
+        assertStatus(201, manager.operatorClient().send("POST", "/v1/operators", request));
+        TestRestClient monitor = manager.bearerClient(credential.reveal());
+        Supplier<Optional<Instant>> storedUse = () -> {
+            manager.context.credentialUses().flush(manager.context.fabric());
+            return manager.context
+                    .fabric()
+                    .freshView()
+                    .toCompletableFuture()
+                    .join()
+                    .operator(credential.id())
+                    .map(Operator::provenance)
+                    .map(Provenance::lastUsed);
+        };
+
+        manager.clock.advance(Duration.ofMinutes(1));
+        Instant used = manager.context.fabric().time();
+        assertTrue(monitor.send("GET", "/v1/operators")
+                .json()
+                .findValuesAsString("lastUsed")
+                .contains(used.toString()));
+        assertEquals(Optional.empty(), storedUse.get());
+
+        manager.clock.advance(Duration.ofMinutes(119));
+        assertStatus(401, monitor.send("GET", "/v1/operators"));
+        assertEquals(Optional.of(used), storedUse.get());
     }
 }

@@ -13,6 +13,7 @@ import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.net.DnsRecord;
 import io.wgfabric.api.net.DnsUpstream;
 import io.wgfabric.api.net.Endpoint;
@@ -36,6 +37,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -47,6 +49,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests that a node learns of exactly the nodes to which the access policy connects it. */
 class ScopedNetmapTest extends ManagerTestBase {
     private static final int NODES = 12;
+
+    /** Also the names of the users and their groups, which must not be confused with each other. */
     private static final List<String> TAGS = List.of("a", "b", "c", "d");
 
     /** Node N routes the Nth of these. The policy can name a host in each, and its last one makes an exit node. */
@@ -59,7 +63,8 @@ class ScopedNetmapTest extends ManagerTestBase {
     void netmapsAgreeWithExplainUnderRandomChanges(long seed) {
         Random random = new Random(seed);
         for (int i = 0; i < NODES; i++) {
-            manager.addPeer(NodeId.of(i));
+            var token = CreateTokenRequest.builder();
+            manager.addPeer(NodeId.of(i), (i % 3 == 0 ? token : token.owner(TAGS.get(i % TAGS.size()))).build());
             manager.submit(new Command.ApproveNode(NodeId.of(i)));
         }
         for (int i = 0; i < ROUTES.size(); i++) {
@@ -68,7 +73,7 @@ class ScopedNetmapTest extends ManagerTestBase {
             manager.submit(new Command.ApproveRoutes(NodeId.of(i), routes));
         }
         for (int step = 0; step < 80; step++) {
-            manager.submit(step % 4 == 0 ? randomPolicy(random) : randomTags(random));
+            manager.submit(step % 4 == 0 ? randomPolicy(random) : randomLabels(random));
             var explainer = new ConnectionExplainer(manager.view(), manager.context.presence());
             // Skipping nodes leaves cached netmaps of different ages.
             random.ints(NODES / 2, 0, NODES).forEach(node -> checkNetmap(explainer, node));
@@ -114,10 +119,16 @@ class ScopedNetmapTest extends ManagerTestBase {
                 ROUTED_HOSTS.stream().skip(node).limit(1));
     }
 
-    private static Command randomTags(Random random) {
-        return new Command.TagNode(
-                NodeId.of(random.nextInt(NODES)),
-                TAGS.stream().filter(tag -> random.nextInt(3) == 0).collect(Collectors.toCollection(TreeSet::new)));
+    private static Command randomLabels(Random random) {
+        SortedSet<String> names =
+                TAGS.stream().filter(tag -> random.nextInt(3) == 0).collect(Collectors.toCollection(TreeSet::new));
+        return random.nextInt(3) == 0
+                ? new Command.SetUserGroups(User.idOf("", randomName(random)), names)
+                : new Command.TagNode(NodeId.of(random.nextInt(NODES)), names);
+    }
+
+    private static String randomName(Random random) {
+        return TAGS.get(random.nextInt(TAGS.size()));
     }
 
     private Command randomPolicy(Random random) {
@@ -131,12 +142,14 @@ class ScopedNetmapTest extends ManagerTestBase {
     private List<PolicySelector> randomSelectors(Random random, int routedHosts) {
         return random.ints(1 + random.nextInt(2), 0, NODES)
                 .mapToObj(node -> manager.view().node(NodeId.of(node)).orElseThrow())
-                .map(node -> switch (random.nextInt(12)) {
+                .map(node -> switch (random.nextInt(16)) {
                     case 0 -> random.nextBoolean() ? "*" : "role:peer";
                     case 1, 2 -> "node:" + node.name();
                     case 3 -> node.addresses().get(0).toString();
                     case 4, 5, 6 -> ROUTED_HOSTS.get(random.nextInt(routedHosts));
-                    default -> "tag:" + TAGS.get(random.nextInt(TAGS.size()));
+                    case 7, 8 -> "user:" + randomName(random);
+                    case 9, 10, 11 -> "group:" + randomName(random);
+                    default -> "tag:" + randomName(random);
                 })
                 .map(PolicySelector::parse)
                 .toList();

@@ -4,12 +4,11 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
-import io.wgfabric.api.node.ManagerEndpoints;
+import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.InternalCommand;
-import io.wgfabric.core.internal.crypto.ManagerEncryptionKey;
-import io.wgfabric.protocol.internal.FeatureLevels;
+import io.wgfabric.core.internal.crypto.OperatorCredential;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
 import io.wgfabric.protocol.internal.crypto.NodeIdentity;
@@ -58,13 +57,16 @@ final class ApiAuthorizationFixture implements AutoCloseable {
     }
 
     ApiAuthorizationFixture() throws Exception {
-        registerManagerKey(admin);
         TestManager.JoinedNode other = admin.join("other");
         removed = admin.join("removed");
         admin.submit(new Command.RemoveNode(removed.id(), "test"));
         clients.put("nobody", admin.anonymousClient());
         clients.put("removed", admin.clientFor(removed));
         clients.put("other", admin.clientFor(other));
+        OperatorCredential backup = OperatorCredential.generate();
+        admin.submit(
+                new Command.CreateOperator(new Operator(backup.id(), "backup", OperatorRole.BACKUP, backup.hash())));
+        clients.put("backup", admin.bearerClient(backup.reveal()));
         clients.put("viewer", viewer.operatorClient());
         clients.put("operator", operator.operatorClient());
         clients.put("admin", admin.operatorClient());
@@ -92,19 +94,13 @@ final class ApiAuthorizationFixture implements AutoCloseable {
         results.put("quarantined", call(admin.clientFor(quarantined), route, quarantined.id(), admin));
         TestManager.JoinedNode self = admin.join(null, NodeRole.PEER);
         results.put("itself", call(admin.clientFor(self), route, self.id(), admin, self.keyPair()));
+        TestManager.JoinedNode expired = admin.identities().joinExpired();
+        results.put("expired-node", call(admin.clientFor(expired), route, expired.id(), admin, expired.keyPair()));
+        TestRestClient account = admin.identities().newAccount().client();
+        results.put(
+                "account",
+                call(account, route, newNode(admin, admin.identities().enroll()), admin));
         return results;
-    }
-
-    /**
-     * Registers a public encryption key for the manager. It is needed to rotate the key that encrypts cluster secrets.
-     */
-    static void registerManagerKey(TestManager manager) {
-        ManagerEndpoints services = new ManagerEndpoints(
-                "127.0.0.1:1",
-                "127.0.0.1:2",
-                FeatureLevels.LATEST,
-                ManagerEncryptionKey.generate().publicKey());
-        manager.submit(new InternalCommand.UpdateNode(manager.context.self(), TestManager.endpoints(), services));
     }
 
     private TestManager managerOf(String kind) {
@@ -139,7 +135,7 @@ final class ApiAuthorizationFixture implements AutoCloseable {
         return newNode(manager, token);
     }
 
-    private static NodeId newNode(TestManager manager, TokenId token) {
+    static NodeId newNode(TestManager manager, TokenId token) {
         NodeId id = NodeId.of(RANDOM.nextLong());
         NodeName name = new NodeName("n" + id.text());
         manager.submit(new InternalCommand.JoinNode(

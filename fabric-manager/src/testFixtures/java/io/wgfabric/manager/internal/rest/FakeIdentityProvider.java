@@ -38,6 +38,8 @@ import org.jspecify.annotations.Nullable;
 /** An OpenID Connect provider on loopback whose responses a test controls. */
 public final class FakeIdentityProvider implements AutoCloseable {
     public static final String CLIENT = "fabric";
+    static final String DEVICE_GRANT = "urn:ietf:params:oauth:grant-type:device_code";
+    static final String REFRESH_GRANT = "refresh_token";
 
     /** An authorization code to which the provider never responds. */
     static final String STALLED_CODE = "stalled";
@@ -49,6 +51,7 @@ public final class FakeIdentityProvider implements AutoCloseable {
     volatile ECKey key = newKey();
 
     volatile boolean stallKeys;
+    volatile String refreshTokenPrefix = "refresh-";
 
     /** The ID token for every other grant, or empty for none. */
     public volatile String nextIdToken = "";
@@ -88,9 +91,13 @@ public final class FakeIdentityProvider implements AutoCloseable {
         server.start();
     }
 
-    /** Replaces the response for a path. The body is sent as JSON unless it is a string. */
-    void reply(String path, int status, Object body) {
-        replies.put(path, new Reply(status, body));
+    /** Replaces the response for a path or a grant type. The body is sent as JSON unless it is a string. */
+    void reply(String pathOrGrant, int status, Object body) {
+        replies.put(pathOrGrant, new Reply(status, body));
+    }
+
+    void restoreReply(String pathOrGrant) {
+        replies.remove(pathOrGrant);
     }
 
     private void handle(HttpExchange exchange) throws IOException {
@@ -118,17 +125,21 @@ public final class FakeIdentityProvider implements AutoCloseable {
     private Reply defaultReply(String path, Request request) {
         return switch (path) {
             case "/keys" -> new Reply(200, new JWKSet(key).toJSONObject());
-            case "/token" -> issueTokens(request.form().get("refresh_token"));
+            case "/token" ->
+                Objects.requireNonNullElseGet(
+                        replies.get(Objects.requireNonNull(request.form().get("grant_type"))
+                                .get(0)),
+                        () -> issueTokens(request.form().get("refresh_token")));
             default -> new Reply(404, "");
         };
     }
 
     private Reply issueTokens(@Nullable List<String> refreshToken) {
-        if (refreshToken != null && !refreshToken.contains("refresh-" + issued.get())) {
+        if (refreshToken != null && !refreshToken.contains(refreshTokenPrefix + issued.get())) {
             return new Reply(400, Map.of("error", "invalid_grant"));
         }
         Map<String, String> tokens = new HashMap<>(Map.of("access_token", "a", "token_type", "Bearer"));
-        tokens.put("refresh_token", "refresh-" + issued.incrementAndGet());
+        tokens.put("refresh_token", refreshTokenPrefix + issued.incrementAndGet());
         if (!nextIdToken.isEmpty()) {
             tokens.put("id_token", nextIdToken);
         }
@@ -151,6 +162,10 @@ public final class FakeIdentityProvider implements AutoCloseable {
     }
 
     IdentityProvider settings() {
+        return settings(null);
+    }
+
+    IdentityProvider settings(IdentityProvider.@Nullable UserNodes nodes) {
         return new IdentityProvider(
                 issuer(),
                 CLIENT,
@@ -161,7 +176,7 @@ public final class FakeIdentityProvider implements AutoCloseable {
                 null,
                 null,
                 null,
-                null);
+                nodes);
     }
 
     /** Returns the claims of a valid ID token for an admin. */

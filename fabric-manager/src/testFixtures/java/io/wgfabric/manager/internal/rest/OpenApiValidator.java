@@ -54,10 +54,18 @@ final class OpenApiValidator {
 
     /** Returns whether any operator role may use the route. */
     boolean isForOperators(String route) {
+        return admits(route, "viewer|operator|admin");
+    }
+
+    boolean isForAccounts(String route) {
+        return admits(route, "account");
+    }
+
+    private boolean admits(String route, String callers) {
         return operation(route)
                 .path(OpenApiDocument.ALLOWED_CALLERS_FIELD)
                 .valueStream()
-                .anyMatch(caller -> caller.asString().matches("viewer|operator|admin"));
+                .anyMatch(caller -> caller.asString().matches(callers));
     }
 
     List<String> queryParameters(String route) {

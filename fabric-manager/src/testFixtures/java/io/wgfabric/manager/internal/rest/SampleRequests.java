@@ -1,5 +1,6 @@
 package io.wgfabric.manager.internal.rest;
 
+import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
@@ -90,7 +91,30 @@ final class SampleRequests {
                         "{device-token}", template.contains("{device-token}") ? newToken(NodeRole.DEVICE, manager) : "")
                 .replace("{gateway-key}", route.contains("/devices") ? gatewayKey(manager) : "")
                 .replace("{link}", template.contains("{link}") ? manager.newSignInCode() : "")
-                .replace("{device-code}", template.contains("{device-code}") ? manager.newDeviceCode() : "")
+                .replace(
+                        "{device-code}",
+                        template.contains("{device-code}")
+                                ? manager.identities().newDeviceCode()
+                                : "")
+                .replace(
+                        "{state}",
+                        template.contains("{state}")
+                                ? manager.identities()
+                                        .authorize(UUID.randomUUID().toString())
+                                : "")
+                .replace(
+                        "{approval}",
+                        template.contains("{approval}")
+                                ? TestIdentities.approvalOf(manager.identities().startNodeSignIn(null))
+                                : "")
+                .replace(
+                        "{poll}",
+                        template.contains("{poll}")
+                                ? manager.identities().startNodeSignIn(null).secret()
+                                : "")
+                .replace(
+                        "{jwt}",
+                        template.contains("{jwt}") ? manager.identities().newWorkloadJwt() : "")
                 .replace("{key2}", TestManager.newKey().toString())
                 .replace("{port}", String.valueOf(1 + RANDOM.nextInt(60_000)))
                 .replace("{csr}", template.contains("{csr}") ? certificateRequest(callerKey) : "")
@@ -204,8 +228,21 @@ final class SampleRequests {
             advanceKeyRotation(route.endsWith("/retire"), manager);
             return path.replace("{key}", SigningKeyType.TOKEN.text());
         }
-        if (path.equals("/v1/sign-in/device")) {
-            manager.newDeviceCode();
+        if (path.equals("/v1/sign-in/device") || path.equals("/v1/join/sign-in")) {
+            manager.identities().configure();
+        }
+        if (path.contains("{user}")) {
+            String name = UUID.randomUUID().toString();
+            manager.issueToken(CreateTokenRequest.builder().owner(name).build());
+            return path.replace(
+                    "{user}", manager.view().user(name).orElseThrow().id());
+        }
+        if (path.startsWith("/v1/account/nodes/")) {
+            return path.replace(
+                    "{id}",
+                    ApiAuthorizationFixture.newNode(
+                                    manager, manager.identities().enroll())
+                            .text());
         }
         if (path.endsWith("/explain")) {
             return path + "?from=10.9.9.9&to=internet&port=icmp";

@@ -70,6 +70,8 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.function.Function;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
@@ -87,7 +89,7 @@ final class TestManager implements AutoCloseable {
     final OperatorCredential operator = OperatorCredential.generate();
     private final ServerSettings settings;
     private final AutoCloseable server;
-    private @Nullable FakeIdentityProvider provider;
+    private @Nullable TestIdentities identities;
 
     record JoinedNode(NodeId id, String name, KeyPair keyPair, SSLContext tls, JoinResponse joinResponse) {}
 
@@ -106,37 +108,32 @@ final class TestManager implements AutoCloseable {
         Operator first = new Operator(operator.id(), "first", role, operator.hash());
         List<Prefix> pools = List.of(Prefix.parse("10.0.0.0/16"));
         submit(fabric, ClusterKeyring.bootstrap(cluster, pools, sealer, first, clock.instant()));
-        ManagerEndpoints services = new ManagerEndpoints(
-                "127.0.0.1:1",
-                "127.0.0.1:2",
-                FeatureLevels.LATEST,
-                ManagerEncryptionKey.generate().publicKey());
+        ManagerEncryptionKey encryptionKey = ManagerEncryptionKey.generate();
+        Function<FabricStateView, Bytes> currentKey = view ->
+                Bytes.of(Objects.requireNonNullElse(SealingKeyRotation.unwrap(view, self, encryptionKey), sealingKey));
+        ManagerEndpoints services =
+                new ManagerEndpoints("127.0.0.1:1", "127.0.0.1:2", FeatureLevels.LATEST, encryptionKey.publicKey());
         NodeName name = new NodeName("m1");
         submit(fabric, new InternalCommand.JoinNode(null, self, NodeRole.MGMT, name, newKeys(), endpoints(), services));
-        ClusterKeyring keyring =
-                ClusterKeyring.tracking(fabric::view, view -> sealer, CertificateAuthority.NODE_CERT_LIFETIME);
+        ClusterKeyring keyring = ClusterKeyring.tracking(
+                fabric::view,
+                view -> new SecretCipher(currentKey.apply(view).toArray()),
+                CertificateAuthority.NODE_CERT_LIFETIME);
         NetmapPublisher netmaps = new NetmapPublisher(keyring::signer);
         RejectedRequestAuditor rejections = new RejectedRequestAuditor();
         NodePresenceTracker presence = new NodePresenceTracker(clock, Timing.DEFAULT);
         NodeJoinService admission = new NodeJoinService(
-                fabric,
-                keyring,
-                netmaps,
-                rejections,
-                view -> Bytes.of(sealingKey),
-                clock,
-                presence::isSilent,
-                Timing.DEFAULT);
+                fabric, keyring, netmaps, rejections, currentKey, clock, presence::isSilent, Timing.DEFAULT);
         context = new RestApiDependencies(
                 fabric,
                 keyring,
                 admission,
                 new DefaultEmbeddedFabric(fabric, keyring, netmaps, rejections, admission),
-                new SealingKeyRotation(fabric, view -> Bytes.of(sealingKey)),
-                new SigningKeyRotation(fabric, keyring, view -> Bytes.of(sealingKey), clock),
-                new PresharedKeyIssuer(fabric, view -> Bytes.of(sealingKey)),
+                new SealingKeyRotation(fabric, currentKey),
+                new SigningKeyRotation(fabric, keyring, currentKey, clock),
+                new PresharedKeyIssuer(fabric, currentKey),
                 new RelayKeyIssuer(() -> Bytes.of(sealingKey)),
-                new AgentlessDeviceService(fabric, keyring, rejections, presence, view -> Bytes.of(sealingKey)),
+                new AgentlessDeviceService(fabric, keyring, rejections, presence, currentKey),
                 netmaps,
                 rejections,
                 presence,
@@ -251,22 +248,12 @@ final class TestManager implements AutoCloseable {
         }
     }
 
-    /** Configures an identity provider, starts a CLI sign-in that stays pending, and returns its device code. */
-    String newDeviceCode() {
-        try {
-            if (provider == null) {
-                provider = new FakeIdentityProvider(clock);
-                provider.reply("/token", 400, Map.of("error", "authorization_pending"));
-            }
-            submit(new Command.SetIdentityProvider(provider.settings()));
-            return operatorClient()
-                    .send("POST", "/v1/sign-in/device")
-                    .json()
-                    .path("deviceCode")
-                    .asString();
-        } catch (IOException | InterruptedException e) {
-            throw new IllegalStateException(e);
+    /** Starts an identity provider on first use. */
+    TestIdentities identities() {
+        if (identities == null) {
+            identities = new TestIdentities(this);
         }
+        return identities;
     }
 
     TestRestClient managerClient() {
@@ -343,7 +330,11 @@ final class TestManager implements AutoCloseable {
 
     /** Adds a peer with a chosen ID, without a request. */
     void addPeer(NodeId id) {
-        var token = issueToken(NodeRole.PEER, 1).token().id();
+        addPeer(id, CreateTokenRequest.builder().build());
+    }
+
+    void addPeer(NodeId id, CreateTokenRequest request) {
+        var token = issueToken(request).token().id();
         var name = new NodeName("peer-" + id);
         submit(new InternalCommand.JoinNode(token, id, NodeRole.PEER, name, newKeys(), endpoints(), null));
     }
@@ -380,8 +371,8 @@ final class TestManager implements AutoCloseable {
 
     @Override
     public void close() {
-        if (provider != null) {
-            provider.close();
+        if (identities != null) {
+            identities.provider.close();
         }
         try {
             server.close();

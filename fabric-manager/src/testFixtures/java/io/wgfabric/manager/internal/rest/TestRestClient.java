@@ -1,5 +1,6 @@
 package io.wgfabric.manager.internal.rest;
 
+import io.wgfabric.manager.internal.rest.auth.WebUiSessionStore;
 import io.wgfabric.protocol.internal.codec.Json;
 import java.io.IOException;
 import java.io.InputStream;
@@ -21,14 +22,29 @@ final class TestRestClient {
     private final @Nullable String bearer;
 
     TestRestClient(int port, SSLContext tls, @Nullable String bearer) {
-        baseUrl = "https://127.0.0.1:" + port;
-        http = HttpClient.newBuilder().sslContext(tls).build();
+        this(
+                "https://127.0.0.1:" + port,
+                HttpClient.newBuilder().sslContext(tls).build(),
+                bearer);
+    }
+
+    private TestRestClient(String baseUrl, HttpClient http, @Nullable String bearer) {
+        this.baseUrl = baseUrl;
+        this.http = http;
         this.bearer = bearer;
+    }
+
+    /** Returns a client that sends another credential over the same connection. */
+    TestRestClient withBearer(String credential) {
+        return new TestRestClient(baseUrl, http, credential);
     }
 
     private HttpRequest.Builder request(String path) {
         HttpRequest.Builder builder =
                 HttpRequest.newBuilder(URI.create(baseUrl + path)).timeout(Duration.ofSeconds(20));
+        if (path.equals(TestIdentities.SIGN_IN_PATH)) {
+            builder.header("Cookie", WebUiSessionStore.COOKIE + "-attempt=" + TestIdentities.ATTEMPT.secret());
+        }
         return bearer == null ? builder : builder.header("Authorization", "Bearer " + bearer);
     }
 

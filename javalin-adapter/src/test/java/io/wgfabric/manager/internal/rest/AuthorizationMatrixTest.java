@@ -128,6 +128,7 @@ class AuthorizationMatrixTest {
             return ApiProblemType.UNAUTHENTICATED.slug();
         }
         return switch (kind) {
+            case "expired-node" -> ApiProblemType.NODE_EXPIRED.slug();
             case "removed" -> ApiProblemType.NODE_REMOVED.slug();
             case "quarantined" -> ApiProblemType.NODE_QUARANTINED.slug();
             // This route applies only to quarantined nodes, so the calling node is quarantined too.

@@ -20,8 +20,11 @@ import org.junit.jupiter.api.Test;
 /** Checks that a credential pasted into the wrong part of a request never appears in responses, logs or state. */
 class RequestCredentialLeakTest {
     /** Free-text fields that operators write for others to read. */
-    private static final Set<String> FREE_TEXT =
-            Set.of("POST /v1/nodes/{id}/quarantine reason", "POST /v1/operators name", "DELETE /v1/nodes/{id} ?reason");
+    private static final Set<String> FREE_TEXT = Set.of(
+            "POST /v1/nodes/{id}/quarantine reason",
+            "POST /v1/nodes/{id}/tag-grants reason",
+            "POST /v1/operators name",
+            "DELETE /v1/nodes/{id} ?reason");
 
     private static final Pattern FIELD = Pattern.compile("\"(\\w+)\":\\[?\"([^\"]*)\"");
 
@@ -34,14 +37,16 @@ class RequestCredentialLeakTest {
         assertEquals(Set.of("misplaced"), canaries.scan("x" + secret));
         try (TestManager manager = TestManager.start();
                 CapturedLog log = CapturedLog.start()) {
-            ApiAuthorizationFixture.registerManagerKey(manager);
             TreeSet<String> echoed = new TreeSet<>();
             int positions = 0;
             OpenApiValidator openApi = OpenApiValidator.of(manager);
             TestRestClient admin = manager.operatorClient();
             for (String route : openApi.routes()) {
+                TestRestClient client = openApi.isForAccounts(route)
+                        ? manager.identities().newAccount().client()
+                        : admin;
                 for (Map.Entry<String, TestResponse> result :
-                        sendWithSecret(manager, admin, openApi, route).entrySet()) {
+                        sendWithSecret(manager, client, openApi, route).entrySet()) {
                     positions++;
                     if (!canaries.scan(result.getValue().body()).isEmpty()) {
                         echoed.add(result.getKey() + ": " + result.getValue().body());
@@ -62,24 +67,24 @@ class RequestCredentialLeakTest {
     }
 
     private Map<String, TestResponse> sendWithSecret(
-            TestManager manager, TestRestClient admin, OpenApiValidator openApi, String route) throws Exception {
+            TestManager manager, TestRestClient client, OpenApiValidator openApi, String route) throws Exception {
         Map<String, TestResponse> responses = new LinkedHashMap<>();
         if (route.contains("{")) {
             String path = route.substring(route.indexOf(' ') + 1).replaceAll("\\{\\w+}", secret);
-            responses.put(route + " path", send(admin, route, path, SampleRequests.body(route, manager)));
+            responses.put(route + " path", send(client, route, path, SampleRequests.body(route, manager)));
         }
         for (String parameter : openApi.queryParameters(route)) {
             String name = route + " ?" + parameter;
             if (!FREE_TEXT.contains(name)) {
                 String path = path(manager, route) + "?" + parameter + "=" + secret;
-                responses.put(name, send(admin, route, path, SampleRequests.body(route, manager)));
+                responses.put(name, send(client, route, path, SampleRequests.body(route, manager)));
             }
         }
         String template = SampleRequests.body(route, manager);
         if (template == null) {
             return responses;
         }
-        responses.put(route + " body", send(admin, route, path(manager, route), '"' + secret + '"'));
+        responses.put(route + " body", send(client, route, path(manager, route), '"' + secret + '"'));
         for (int field = 0; field < FIELD.matcher(template).results().count(); field++) {
             String body = Objects.requireNonNull(SampleRequests.body(route, manager));
             MatchResult match =
@@ -87,7 +92,7 @@ class RequestCredentialLeakTest {
             String name = route + " " + match.group(1);
             if (!FREE_TEXT.contains(name)) {
                 String changed = body.substring(0, match.start(2)) + secret + body.substring(match.end(2));
-                responses.put(name, send(admin, route, path(manager, route), changed));
+                responses.put(name, send(client, route, path(manager, route), changed));
             }
         }
         return responses;
@@ -98,9 +103,9 @@ class RequestCredentialLeakTest {
                 route, ApiAuthorizationFixture.newNode(manager).text(), manager);
     }
 
-    private static TestResponse send(TestRestClient admin, String route, String path, @Nullable String body)
+    private static TestResponse send(TestRestClient client, String route, String path, @Nullable String body)
             throws Exception {
         String method = route.substring(0, route.indexOf(' '));
-        return body == null ? admin.send(method, path) : admin.send(method, path, body);
+        return body == null ? client.send(method, path) : client.send(method, path, body);
     }
 }

@@ -75,7 +75,6 @@ class RequestFuzzTest {
     }
 
     private void fuzz(TestManager manager, int first, int end) throws Exception {
-        ApiAuthorizationFixture.registerManagerKey(manager);
         TestManager.JoinedNode peer = manager.join("peer");
         manager.submit(new Command.RotateNodeKey(peer.id()));
         TestRestClient peerClient = manager.clientFor(peer);
@@ -96,8 +95,11 @@ class RequestFuzzTest {
             NodeId node = forOperators && route.contains("/v1/nodes/{id}")
                     ? ApiAuthorizationFixture.newNode(manager)
                     : peer.id();
-            FuzzedRequest request =
-                    fuzzedRequest(random, manager, openApi, route, node, forOperators ? operator : peerClient);
+            TestRestClient client = forOperators ? operator : peerClient;
+            if (openApi.isForAccounts(route)) {
+                client = manager.identities().newAccount().client();
+            }
+            FuzzedRequest request = fuzzedRequest(random, manager, openApi, route, node, client);
             FabricStateView before = manager.view();
             TestResponse response = request.send();
             String description =
@@ -142,6 +144,8 @@ class RequestFuzzTest {
         assertEquals(List.copyOf(before.nodes()), List.copyOf(after.nodes()), description);
         assertEquals(List.copyOf(before.tokens()), List.copyOf(after.tokens()), description);
         assertEquals(List.copyOf(before.operators()), List.copyOf(after.operators()), description);
+        assertEquals(List.copyOf(before.users()), List.copyOf(after.users()), description);
+        assertEquals(before.joinRules(), after.joinRules(), description);
         assertEquals(before.pools(), after.pools(), description);
         assertEquals(before.cluster(), after.cluster(), description);
         assertEquals(before.sealedSecrets(), after.sealedSecrets(), description);

@@ -1,8 +1,8 @@
 package io.wgfabric.manager.internal.rest.auth;
 
 import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.UserSyntax;
 import io.wgfabric.api.internal.state.IdentityProvider;
-import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.manager.internal.oidc.ProviderClaims;
@@ -47,7 +47,7 @@ record VerifiedUser(String subject, String name, List<String> groups, Instant ve
         Set<String> decisive =
                 provider.nodes() == null ? Set.of() : provider.nodes().groups();
         return groups.stream()
-                .filter(User::isValidGroup)
+                .filter(UserSyntax::isValidGroup)
                 .sorted(Comparator.comparing((String group) -> !decisive.contains(group))
                         .thenComparing(Comparator.naturalOrder()))
                 .limit(ClusterLimits.MAX_USER_GROUPS)

@@ -239,10 +239,7 @@ public final class ApiRequests {
             if (clientSecret != null && !clientSecret.matches("(?!\\s*$)[ -~]{1,1024}")) {
                 throw new IllegalArgumentException("the client secret must be 1 to 1024 printable ASCII characters");
             }
-            if (Json.mapper().writeValueAsString(this).contains(OperatorCredential.PREFIX)) {
-                throw new IllegalArgumentException("identity provider settings must not contain an operator credential;"
-                        + " remove the value that starts with '" + OperatorCredential.PREFIX + "'");
-            }
+            requireNoCredential("identity provider settings", this);
             Map<String, OperatorRole> parsed = new TreeMap<>();
             roles.forEach((group, access) -> parsed.put(group, OperatorRole.parse(access)));
             return new IdentityProvider(
@@ -341,4 +338,13 @@ public final class ApiRequests {
      * @param generation the generation to retire: the signing key's {@code oldest} value
      */
     public record RetireKeyRequest(int generation) {}
+
+    /** Rejects a value that every viewer will be able to read, if a credential was pasted into it by mistake. */
+    static void requireNoCredential(String subject, Object value) {
+        if (Json.mapper().writeValueAsString(value).contains(OperatorCredential.PREFIX)) {
+            throw new IllegalArgumentException(
+                    subject + " must not contain an operator credential; remove the value that starts with '"
+                            + OperatorCredential.PREFIX + "'");
+        }
+    }
 }

@@ -22,7 +22,7 @@ public final class UserMessages {
     /**
      * A user with all that the user owns or has created.
      *
-     * @param user the user
+     * @param user the user's name, groups and status
      * @param items the nodes, tokens, credentials, join rules and temporary tags
      */
     public record UserDetails(UserInfo user, List<AccessItem> items) {}
@@ -46,14 +46,22 @@ public final class UserMessages {
      *
      * @param groups the new groups
      */
-    public record SetGroupsRequest(SortedSet<String> groups) {}
+    public record SetGroupsRequest(SortedSet<String> groups) {
+        public SetGroupsRequest {
+            ApiRequests.requireNoCredential("groups", groups);
+        }
+    }
 
     /**
      * A request to replace all join rules.
      *
      * @param rules the rules, in the order in which they are tried
      */
-    public record SetJoinRulesRequest(List<JoinRule> rules) {}
+    public record SetJoinRulesRequest(List<JoinRule> rules) {
+        public SetJoinRulesRequest {
+            ApiRequests.requireNoCredential("join rules", rules);
+        }
+    }
 
     /**
      * The join rules of the cluster.
@@ -79,7 +87,7 @@ public final class UserMessages {
     /**
      * The signed-in user and the nodes that the user owns.
      *
-     * @param user the user
+     * @param user the user's name, groups and status
      * @param maxNodes how many nodes the user may own
      * @param nodes the nodes, ordered by name
      */

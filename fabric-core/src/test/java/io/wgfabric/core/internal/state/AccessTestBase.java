@@ -1,0 +1,105 @@
+package io.wgfabric.core.internal.state;
+
+import static io.wgfabric.core.internal.state.TestStateMachine.STAFF;
+import static io.wgfabric.core.internal.state.TestStateMachine.START;
+import static io.wgfabric.core.internal.state.TestStateMachine.allowUserNodes;
+import static io.wgfabric.core.internal.state.TestStateMachine.createOwnedToken;
+import static io.wgfabric.core.internal.state.TestStateMachine.reasonOf;
+import static io.wgfabric.core.internal.state.TestStateMachine.signIn;
+import static io.wgfabric.core.internal.state.TestStateMachine.userActor;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.Operator;
+import io.wgfabric.api.internal.state.OperatorId;
+import io.wgfabric.api.internal.state.User;
+import io.wgfabric.api.node.NodeState;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.OperatorRole;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.InternalCommand;
+import io.wgfabric.core.internal.state.model.FabricState;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.SortedSet;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeEach;
+
+/** A state machine in which each member of the group {@code staff} may own two nodes. Node N joins with token N. */
+abstract class AccessTestBase {
+    static final Duration EXPIRY = Duration.ofDays(30);
+    static final Duration HOUR = Duration.ofHours(1);
+    static final Actor ALICE = userActor("1", "alice", null);
+    static final Actor BOB = userActor("2", "bob", null);
+    static final NodeId FIRST = NodeId.of(1);
+
+    final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
+
+    @BeforeEach
+    final void configureProvider() {
+        machine.commit(allowUserNodes(2, EXPIRY, false));
+    }
+
+    static Command enroll(long token) {
+        return new InternalCommand.EnrollNode(TokenId.of(token), NodeRole.PEER);
+    }
+
+    final void joinAs(Actor user, long node) {
+        machine.commit(user, signIn(user, STAFF));
+        joinAfter(user, enroll(node), node);
+    }
+
+    final void joinServer(Actor creator, long node, String... tags) {
+        joinAfter(creator, createOwnedToken(node, null, null, tags), node);
+    }
+
+    final void joinAfter(Actor creator, Command createToken, long node) {
+        machine.commit(creator, createToken);
+        machine.join(TokenId.of(node), node).orThrow();
+    }
+
+    static Command admitWorkload(long token) {
+        return new InternalCommand.AdmitWorkload(TokenId.of(token), "ci", START, "job", START.plus(HOUR));
+    }
+
+    static Command grant(long node, String tag) {
+        return new Command.GrantTag(NodeId.of(node), tag, HOUR, "incident 7");
+    }
+
+    static Operator credential(long id, OperatorRole role, @Nullable SortedSet<String> tags) {
+        return new Operator(OperatorId.of(id), "credential" + id, role, Bytes.of(new byte[32]), tags, null, null, null);
+    }
+
+    final Actor create(Actor creator, Operator credential, @Nullable String owner, @Nullable Duration ttl) {
+        machine.commit(creator, new Command.CreateOperator(credential, owner, ttl, null));
+        return new Actor(Actor.Kind.OPERATOR, credential.id().text(), "");
+    }
+
+    final User user(String idOrName) {
+        return Objects.requireNonNull(machine.state.access().findUser(idOrName), idOrName);
+    }
+
+    /** Asserts the states of all nodes, in the order of their IDs. */
+    final void assertStates(NodeState... expected) {
+        assertEquals(
+                List.of(expected),
+                machine.state.nodes().values().stream().map(Node::state).toList());
+    }
+
+    /** Asserts that a command is rejected and changes nothing. */
+    final void assertRejects(Reason reason, Actor actor, Command command) {
+        FabricState before = machine.state;
+        assertEquals(reason, reasonOf(machine.apply(actor, command)), command::toString);
+        assertEquals(before, ClusterStateFixtures.withoutBookkeeping(machine.state, before));
+    }
+
+    final String lastAuditDetail() {
+        return machine.state.audit().entries().lastEntry().getValue().detail();
+    }
+}
