@@ -231,11 +231,14 @@ final class UserNodesScenario implements AutoCloseable {
             // A rotated token cannot be recovered from a lost response, so the outage starts between two rechecks.
             awaitRecheck();
             provider.setReachable(false);
-            long before = failedRechecks();
-            await().pollInterval(Duration.ofSeconds(1)).until(() -> failedRechecks() >= before + 4);
-            awaitReachable(erin.userPort());
-            provider.delayNextTokenResponse(pki);
-            provider.setReachable(true);
+            try {
+                long before = failedRechecks();
+                await().pollInterval(Duration.ofSeconds(1)).until(() -> failedRechecks() >= before + 4);
+                awaitReachable(erin.userPort());
+                provider.delayNextTokenResponse(pki);
+            } finally {
+                provider.setReachable(true);
+            }
             awaitRecheck();
             awaitRecheck();
             report("datagrams during the outage, none lost", traffic.assertLossless());
@@ -463,6 +466,5 @@ final class UserNodesScenario implements AutoCloseable {
         for (Closeable resource : resources) {
             resource.close();
         }
-        provider.setReachable(true);
     }
 }
