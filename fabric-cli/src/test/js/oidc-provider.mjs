@@ -5,11 +5,11 @@ import { createServer } from "node:https";
 import { setTimeout } from "node:timers/promises";
 import Provider from "oidc-provider";
 
-const [issuer, port, redirectUri, tokenSeconds] = process.argv.slice(2);
+const [issuer, port, redirectUris, tokenSeconds] = process.argv.slice(2);
 const groups = { alice: ["network"], dave: ["network"], bob: ["developers"], erin: ["employees", "developers"], frank: ["employees", "developers"] };
 const groupsOf = (name) => groups[name]?.filter((group) => !existsSync(`${name}.left.${group}`));
 const client = {
-  redirect_uris: [redirectUri],
+  redirect_uris: redirectUris.split(","),
   grant_types: ["authorization_code", "refresh_token", "urn:ietf:params:oauth:grant-type:device_code"],
 };
 

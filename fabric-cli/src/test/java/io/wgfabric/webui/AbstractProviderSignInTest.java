@@ -60,7 +60,12 @@ abstract class AbstractProviderSignInTest<P extends IdentityProviderProcess> {
         fabric = new BrowserTestCluster(root, 2);
         pki = TestPki.create(root);
         browser = new HeadlessBrowser(pki.browserHome(admin("ca", "export")));
-        provider.start(pki, "https://127.0.0.1:" + fabric.port() + "/ui/");
+        provider.start(
+                pki,
+                fabric.managers.stream()
+                        .map(manager ->
+                                "https://127.0.0.1:" + manager.settings().port() + "/ui/")
+                        .toList());
     }
 
     @BeforeEach

@@ -33,10 +33,10 @@ abstract class IdentityProviderProcess implements AutoCloseable {
     private @Nullable Process process;
     private ProxyServer forward = new ProxyServer();
 
-    /** Starts the provider, which redirects signed-in users to the given web UI. */
-    final void start(TestPki pki, String redirectUri) throws IOException {
+    /** Starts the provider, which redirects signed-in users to the given web UIs. */
+    final void start(TestPki pki, List<String> redirectUris) throws IOException {
         Path log = pki.directory().resolve("provider.log");
-        Process started = prepare(pki, redirectUri)
+        Process started = prepare(pki, redirectUris)
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile())
                 .start();
@@ -61,7 +61,7 @@ abstract class IdentityProviderProcess implements AutoCloseable {
         }
     }
 
-    abstract ProcessBuilder prepare(TestPki pki, String redirectUri) throws IOException;
+    abstract ProcessBuilder prepare(TestPki pki, List<String> redirectUris) throws IOException;
 
     abstract String issuer();
 

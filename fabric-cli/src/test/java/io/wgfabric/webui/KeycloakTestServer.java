@@ -37,7 +37,7 @@ final class KeycloakTestServer extends IdentityProviderProcess {
      * that tests can obtain tokens directly.
      */
     private static final String CLIENT_TEMPLATE = """
-            {"clientId": "%s", "publicClient": %b, "secret": "%s", "redirectUris": ["%s"], "directAccessGrantsEnabled": true,
+            {"clientId": "%s", "publicClient": %b, "secret": "%s", "redirectUris": %s, "directAccessGrantsEnabled": true,
              "attributes": {"oauth2.device.authorization.grant.enabled": "true", "oauth2.device.polling.interval": "1",
                "pkce.code.challenge.method": "S256"},
              "protocolMappers": [{"name": "groups", "protocol": "openid-connect", "protocolMapper": "oidc-group-membership-mapper",
@@ -46,9 +46,10 @@ final class KeycloakTestServer extends IdentityProviderProcess {
     private final String baseUrl = "https://localhost:" + port;
 
     @Override
-    ProcessBuilder prepare(TestPki pki, String redirectUri) throws IOException {
+    ProcessBuilder prepare(TestPki pki, List<String> redirectUris) throws IOException {
         Path home =
                 Path.of(Objects.requireNonNull(System.getProperty("keycloak.home"), "this test requires -Pkeycloak"));
+        String uris = Json.mapper().writeValueAsString(redirectUris);
         Path imports = Files.createDirectories(home.resolve("data/import"));
         for (String realm : List.of("staff", "others")) {
             Files.writeString(
@@ -62,8 +63,8 @@ final class KeycloakTestServer extends IdentityProviderProcess {
                             USER_TEMPLATE.formatted(realm, "carol", ""),
                             USER_TEMPLATE.formatted(realm, "erin", "\"employees\", \"developers\""),
                             USER_TEMPLATE.formatted(realm, "frank", "\"employees\", \"developers\""),
-                            CLIENT_TEMPLATE.formatted(PUBLIC_CLIENT, true, "", redirectUri),
-                            CLIENT_TEMPLATE.formatted(CONFIDENTIAL_CLIENT, false, SECRET, redirectUri)));
+                            CLIENT_TEMPLATE.formatted(PUBLIC_CLIENT, true, "", uris),
+                            CLIENT_TEMPLATE.formatted(CONFIDENTIAL_CLIENT, false, SECRET, uris)));
         }
         ProcessBuilder builder = new ProcessBuilder(
                 "sh",

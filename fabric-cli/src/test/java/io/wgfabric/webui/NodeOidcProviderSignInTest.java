@@ -17,7 +17,7 @@ class NodeOidcProviderSignInTest extends AbstractProviderSignInTest<IdentityProv
 
     private static final class NodeOidcProvider extends IdentityProviderProcess {
         @Override
-        ProcessBuilder prepare(TestPki pki, String redirectUri) throws IOException {
+        ProcessBuilder prepare(TestPki pki, List<String> redirectUris) throws IOException {
             Path script = Files.copy(
                     Path.of("src/test/js/oidc-provider.mjs"),
                     Path.of("target/oidc-provider/server.mjs"),
@@ -27,7 +27,7 @@ class NodeOidcProviderSignInTest extends AbstractProviderSignInTest<IdentityProv
                     script.toAbsolutePath().toString(),
                     issuer(),
                     String.valueOf(backendPort),
-                    redirectUri,
+                    String.join(",", redirectUris),
                     String.valueOf(TOKEN_LIFETIME.toSeconds()));
             builder.environment().put("CLIENT_SECRET", SECRET);
             return builder.directory(pki.directory().toFile());
