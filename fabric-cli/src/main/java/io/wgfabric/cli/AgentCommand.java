@@ -4,6 +4,7 @@ import static java.util.stream.Collectors.joining;
 
 import io.wgfabric.agent.internal.Agent;
 import io.wgfabric.agent.internal.launcher.HostAgentLauncher;
+import io.wgfabric.agent.internal.settings.RetainedSettings;
 import io.wgfabric.agent.internal.system.DefaultNodeName;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
@@ -185,6 +186,11 @@ abstract class AgentCommand implements Callable<Integer> {
         @Mixin
         private SetupOnlyOption setupOnly = new SetupOnlyOption();
 
+        private RetainedSettings retained = RetainedSettings.NONE;
+
+        /** Whether this process began with an existing node. If so, it never leaves the cluster when it stops. */
+        private boolean resumed;
+
         @Override
         void readOptions(FastArgParser parser) {
             super.readOptions(parser);
@@ -205,6 +211,7 @@ abstract class AgentCommand implements Callable<Integer> {
             credential.validate(managerOption.addressStrings());
             boolean joins = true;
             if (credential.canResume(nodeOptions.store())) {
+                resumed = true;
                 joins = !setupOnly.isEnabled() && resume(nodeOptions.store());
             }
             while (joins) {
@@ -215,6 +222,7 @@ abstract class AgentCommand implements Callable<Integer> {
 
         @Override
         boolean prepareRejoin(Agent agent) {
+            retained = agent.retainedSettings();
             return credential.prepareRejoin(agent);
         }
 
@@ -224,6 +232,8 @@ abstract class AgentCommand implements Callable<Integer> {
             }
             LocalNodeStore store = nodeOptions.newUserspaceStore();
             var ports = wireguardPort == null && sparePort == null ? null : WireGuardPorts.of(wireguardPort, sparePort);
+            // The daemon binds the stored listeners before it joins.
+            retained.write(store);
             try (var daemon = new UserspaceDaemon(store, userspaceOptions, ports)) {
                 JoinClient.requireUnusedDirectory(store, NodeRole.PEER);
                 List<String> managers = managerOption.addressStrings();
@@ -232,13 +242,14 @@ abstract class AgentCommand implements Callable<Integer> {
                         managers,
                         nodeOptions,
                         token -> daemon.node().join(token, nodeName, advertise, managers, nodeOptions::progress));
+                retained.restore(store);
                 daemon.saveSettings();
                 String message = joinMessage(response, "in userspace").stripTrailing();
                 if (setupOnly.isEnabled()) {
                     nodeOptions.println(message);
                     return false;
                 }
-                if (response.node().ephemeral()) {
+                if (response.node().ephemeral() && !resumed) {
                     daemon.node().leaveOnClose();
                 }
                 return runUserspace(store, daemon, List.of(), message);
@@ -282,11 +293,13 @@ abstract class AgentCommand implements Callable<Integer> {
                         ? e
                         : new NetworkConfigException(e.getMessage() + USERSPACE_HINT, e);
             }
+            retained.restore(store);
             PrintWriter out = nodeOptions.out();
             out.print(joinMessage(response, "on " + interfaceName));
             out.flush();
             return !setupOnly.isEnabled()
-                    && agentOptions.runAgent(store, List.of(), response.node().ephemeral(), this::prepareRejoin, out);
+                    && agentOptions.runAgent(
+                            store, List.of(), response.node().ephemeral() && !resumed, this::prepareRejoin, out);
         }
 
         private static String joinMessage(JoinResponse response, String location) {

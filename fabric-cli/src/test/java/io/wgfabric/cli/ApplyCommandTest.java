@@ -3,6 +3,7 @@ package io.wgfabric.cli;
 import static io.wgfabric.cli.CapturedCliResult.assertExitCode;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.internal.membership.NodeClientFactory;
@@ -14,6 +15,7 @@ import io.wgfabric.api.internal.state.DnsSettings;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.internal.state.Topology;
+import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.net.DnsRecord;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.cli.admin.DeclarativeClusterConfig;
@@ -242,5 +244,39 @@ class ApplyCommandTest extends ClusterTestBase {
                 Files.readString(secretsDir(manager).resolve(tokenFile)).strip());
 
         assertEquals("~ node db-1: tags [db]\n1 change applied.\n", apply(manager, 0, text));
+    }
+
+    @Test
+    void resolvesOwnersAndValidatesReplacementsBeforeRevoking() throws IOException {
+        ManagerServer manager = bootstrap("m1");
+        String text = "tokens: [{role: peer, owner: bob}]\noperators: {admin: admin, ci: {role: operator, owner: bob}}";
+        apply(manager, 0, text);
+        run(manager, 0, "user", "rename", "bob", "robert");
+        createToken(manager, "--owner", "eve");
+        run(manager, 0, "user", "remove", "eve", "--yes", "--no-wait");
+        Revision before = view(manager).revision();
+
+        assertEquals(NO_CHANGES, apply(manager, 0, text));
+        assertEquals(NO_CHANGES, apply(manager, 0, text.replace("bob", User.idOf("", "bob"))));
+        assertTrue(apply(manager, 2, text.replace("bob}]", "eve}]")).contains("was removed"));
+        assertTrue(apply(manager, 2, text.replace("bob}}", "eve}}")).contains("was removed"));
+        assertTrue(apply(manager, 2, text.replace("}}", ", ttl: 367d}}")).contains("1s to 366d"));
+        assertTrue(apply(manager, 2, text.replace("}}", ", tags: []}}")).contains("must not be empty"));
+        assertEquals(before, view(manager).revision());
+    }
+
+    @Test
+    void removingTheOwnerOfTheCallersCredentialWarnsAndSucceeds() throws IOException {
+        ManagerServer manager = bootstrap("m1");
+        apply(manager, 0, "operators: {admin: admin, bob: {role: admin, owner: bob}}");
+        createToken(manager, "--owner", "bob-3f9c01ab");
+        String context = secretsDir(manager).resolve("bob.json").toString();
+
+        CapturedCliResult result = CapturedCliResult.execute("user", "remove", "bob", "--yes", "--context", context);
+
+        assertExitCode(0, result);
+        assertLinesMatch(
+                Stream.of(".*bob-3f9c01ab may be the same person.*", ".*the credential that you are using.*"),
+                result.err().lines());
     }
 }

@@ -1,6 +1,7 @@
 package io.wgfabric.peer;
 
 import io.wgfabric.agent.internal.Agent;
+import io.wgfabric.agent.internal.settings.RetainedSettings;
 import io.wgfabric.agent.internal.system.DefaultNodeName;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
@@ -382,18 +383,22 @@ public final class FabricPeer implements Closeable {
             var store = new LocalNodeStore(dataDirectory);
             boolean mayHaveExpired =
                     store.hasJoined() && UserspaceSettings.load(store).ephemeral();
+            var retained = mayHaveExpired && idTokenFile != null ? RetainedSettings.read(store) : RetainedSettings.NONE;
             try {
-                return start(store, mayHaveExpired ? MEMBERSHIP_TIMEOUT : Duration.ZERO, /* isRejoin= */ false);
+                return start(
+                        store, mayHaveExpired ? MEMBERSHIP_TIMEOUT : Duration.ZERO, /* isRejoin= */ false, retained);
             } catch (IOException e) {
                 // The agent erases the identity of a removed node.
                 if (mayHaveExpired && !store.hasJoined()) {
-                    return start(store, Duration.ZERO, /* isRejoin= */ true);
+                    return start(store, Duration.ZERO, /* isRejoin= */ true, retained);
                 }
                 throw e;
             }
         }
 
-        private FabricPeer start(LocalNodeStore store, Duration managerTimeout, boolean isRejoin) throws IOException {
+        private FabricPeer start(
+                LocalNodeStore store, Duration managerTimeout, boolean isRejoin, RetainedSettings retained)
+                throws IOException {
             String joinToken = Objects.requireNonNullElse(token, "").strip();
             if (!store.hasJoined() && joinToken.isEmpty() && idTokenFile == null) {
                 throw new IOException("no node has joined in " + dataDirectory
@@ -403,6 +408,7 @@ public final class FabricPeer implements Closeable {
             try {
                 if (!store.hasJoined()) {
                     join(node, joinToken, isRejoin);
+                    retained.restore(store);
                 }
                 node.start(managers);
                 var unused = await(node, node.agent()::isConnectedToManager, managerTimeout);

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.internal.local.AgentApiClient;
+import io.wgfabric.agent.internal.settings.HostSettingsStore;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
@@ -17,6 +18,7 @@ import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.api.internal.state.JoinRule;
+import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.InternalCommand;
@@ -158,12 +160,18 @@ final class PeerIdentityTest extends ClusterTestBase {
         Background read =
                 Background.blockedIn(Connection.between(web, db).client().getInputStream()::read);
 
+        var settings = new HostSettingsStore(new LocalNodeStore(data));
+        List<Prefix> routes = List.of(Prefix.parse("192.168.7.0/24"));
+        settings.saveDnsEnabled(false);
+        settings.saveAdvertisedRoutes(routes);
         submit(new Command.RemoveNode(first, OFFLINE));
         read.assertFails(SocketException.class);
         awaitProblem(web, ".*removed.*");
         writeJwt("ci");
         fabric.awaitApplied();
         assertNotEquals(first, web.id());
+        assertFalse(settings.isDnsEnabled());
+        assertEquals(routes, node("web").orElseThrow().routing().advertised());
         var connection = new Connection(db.connect("web", 8080), listener.accept());
         assertEquals(db.id(), web.caller(connection.server()).orElseThrow().id());
 

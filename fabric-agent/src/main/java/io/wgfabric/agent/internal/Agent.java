@@ -16,6 +16,7 @@ import io.wgfabric.agent.internal.paths.PathCoordinator;
 import io.wgfabric.agent.internal.reconcile.HostConfigurator;
 import io.wgfabric.agent.internal.reconcile.ReconcileLoop;
 import io.wgfabric.agent.internal.settings.HostSettingsStore;
+import io.wgfabric.agent.internal.settings.RetainedSettings;
 import io.wgfabric.agent.internal.system.AgentClock;
 import io.wgfabric.agent.internal.system.DaemonThreads;
 import io.wgfabric.agent.internal.system.ReconcileScheduler;
@@ -82,6 +83,7 @@ public final class Agent implements AgentLauncher.RunningAgent {
     private final Thread reconciler = DaemonThreads.create(this::reconcileUntilClosed, "fabric-reconcile");
     private volatile boolean closed;
     private volatile @Nullable EnrollmentClient rejoinClient;
+    private volatile RetainedSettings retainedSettings = RetainedSettings.NONE;
     private volatile @Nullable MetricsFileWriter metrics;
 
     /** Assembles an agent without starting any thread. */
@@ -235,6 +237,11 @@ public final class Agent implements AgentLauncher.RunningAgent {
         return Optional.ofNullable(rejoinClient).filter(any -> !store.hasJoined());
     }
 
+    /** Returns the settings to restore after a join with the {@link #rejoinClient}. */
+    public RetainedSettings retainedSettings() {
+        return retainedSettings;
+    }
+
     /** Asks a manager at once whether the node's owner has signed in again. Does not block. */
     public void refreshSignIn() {
         reporter.refreshSignIn();
@@ -312,9 +319,10 @@ public final class Agent implements AgentLauncher.RunningAgent {
         loop.release();
     }
 
-    /** Keeps the current CAs and managers, which may have changed since the workload was configured. */
+    /** Keeps the current settings, CAs and managers, which may have changed since the workload was configured. */
     private void prepareRejoin() {
         try {
+            retainedSettings = RetainedSettings.read(store);
             rejoinClient = NodeClientFactory.enrollment(store);
         } catch (IOException e) {
             LOGGER.log(Level.DEBUG, "The node has left the cluster, or its files are unreadable: {0}", e.getMessage());

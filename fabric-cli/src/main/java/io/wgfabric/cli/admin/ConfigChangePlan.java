@@ -4,8 +4,10 @@ import static io.wgfabric.cli.admin.DeclarativeClusterConfig.orEmpty;
 
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.state.DnsSettings;
 import io.wgfabric.api.internal.state.JoinRule;
+import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.DnsName;
 import io.wgfabric.api.net.DnsRecord;
@@ -13,6 +15,7 @@ import io.wgfabric.api.net.DnsUpstream;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.security.UserInfo;
 import io.wgfabric.cli.admin.DeclarativeClusterConfig.DnsConfig;
 import io.wgfabric.cli.admin.DeclarativeClusterConfig.MeshConfig;
 import io.wgfabric.cli.admin.DeclarativeClusterConfig.NodeConfig;
@@ -23,6 +26,7 @@ import io.wgfabric.manager.client.model.NodeInfo;
 import io.wgfabric.manager.internal.client.RestFabricClient;
 import io.wgfabric.manager.internal.rest.messages.ApiRequests.IdentityProviderSettings;
 import io.wgfabric.protocol.internal.codec.Json;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -329,14 +333,40 @@ final class ConfigChangePlan {
         }
     }
 
+    /** Returns the unique name of an owner, whom a file may also identify by ID or by a former name. */
+    private @Nullable String currentName(@Nullable String owner) {
+        return owner == null ? null : live.findOwner(owner).map(UserInfo::name).orElse(owner);
+    }
+
+    /** Rejects a token or credential that the managers would refuse only after its predecessor has been revoked. */
+    private void requireCreatable(String item, @Nullable String owner, @Nullable String ttl, Duration maxTtl) {
+        Long seconds = DeclarativeClusterConfig.toSeconds(ttl);
+        if (seconds != null && (seconds < 1 || seconds > maxTtl.toSeconds())) {
+            throw new IllegalArgumentException("the ttl of " + item + " must be from 1s to " + maxTtl.toDays() + "d");
+        }
+        if (owner == null) {
+            return;
+        }
+        UserInfo user = live.findOwner(owner).orElse(null);
+        if (user == null && !User.isValidName(owner)) {
+            throw new IllegalArgumentException("the owner of " + item + " is neither a valid name nor a user's ID");
+        }
+        if (user != null && user.status() == UserInfo.Status.REMOVED) {
+            throw new IllegalArgumentException(
+                    "the owner of " + item + " was removed; change the file, or run: fabric user restore " + owner);
+        }
+    }
+
     private void planTokens(List<TokenConfig> desired) {
         List<TokenConfig> missing = new ArrayList<>(desired);
+        missing.replaceAll(token -> token.withOwner(currentName(token.owner())));
         live.tokens.forEach((id, token) -> {
             if (!missing.remove(token)) {
                 addRequest("- token " + id + " " + describe(token), api -> api.revokeToken(id, false));
             }
         });
         missing.removeIf(this::hasAdmittedItsNode);
+        missing.forEach(token -> requireCreatable("a token", token.owner(), token.ttl(), ClusterLimits.MAX_TOKEN_TTL));
         missing.forEach(token -> steps.add(new CreateTokenStep("+ token " + describe(token), token.toRequest())));
     }
 
@@ -377,9 +407,11 @@ final class ConfigChangePlan {
 
     /** Plans the changes to operator credentials. They are immutable, so a change of access replaces the credential. */
     private void planOperators(SortedMap<String, OperatorConfig> desired) {
-        desired.forEach((name, config) -> {
+        desired.forEach((name, listed) -> {
+            OperatorConfig config = listed.withOwner(currentName(listed.owner()));
             OperatorConfig current = live.operators.get(name);
             if (current == null || !current.grantsSameAccess(config)) {
+                requireCreatable("operator " + name, config.owner(), config.ttl(), ClusterLimits.MAX_GRANT_DURATION);
                 if (current != null) {
                     revoke(name, current);
                 }

@@ -6,6 +6,7 @@ import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.state.JoinRule;
 import io.wgfabric.api.internal.state.JoinRule.StoredJoinRule;
+import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.PoolUsage;
@@ -13,6 +14,7 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.api.node.TagGrant;
 import io.wgfabric.api.security.Provenance;
+import io.wgfabric.api.security.UserInfo;
 import io.wgfabric.cli.admin.DeclarativeClusterConfig.DnsConfig;
 import io.wgfabric.cli.admin.DeclarativeClusterConfig.MeshConfig;
 import io.wgfabric.cli.admin.DeclarativeClusterConfig.NodeConfig;
@@ -34,11 +36,13 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
@@ -71,6 +75,7 @@ final class CurrentClusterConfig {
     final JsonNode signIn;
 
     private final RestFabricClient client;
+    private @Nullable List<UserInfo> users;
 
     CurrentClusterConfig(RestFabricClient client) {
         this.client = client;
@@ -123,6 +128,17 @@ final class CurrentClusterConfig {
         if (expires != null && expires.isBefore(Instant.now())) {
             expiredOperators.add(operator.name());
         }
+    }
+
+    /** Finds an owner as the managers do: by name or ID, or else by the first name of a local user. */
+    Optional<UserInfo> findOwner(String owner) {
+        if (users == null) {
+            users = client.listUsers().value();
+        }
+        List<UserInfo> all = users;
+        return Stream.of(owner, User.idOf("", owner))
+                .flatMap(key -> all.stream().filter(user -> key.equals(user.name()) || key.equals(user.id())))
+                .findFirst();
     }
 
     boolean hasSignIn(JsonNode desired) {

@@ -195,6 +195,11 @@ public record DeclarativeClusterConfig(
             }
         }
 
+        TokenConfig withOwner(@Nullable String user) {
+            return new TokenConfig(
+                    role, uses, ttl, tags, address, needsApproval, ephemeral, grace, name, user, description);
+        }
+
         CreateTokenRequest toRequest() {
             return new CreateTokenRequest(
                     NodeRole.parse(role).text(),
@@ -221,11 +226,18 @@ public record DeclarativeClusterConfig(
             @Nullable String ttl,
             @Nullable String description) {
         OperatorConfig {
-            tags = emptyToNull(tags);
+            if (tags != null && tags.isEmpty()) {
+                throw new IllegalArgumentException(
+                        "the tags of a credential must not be empty; omit them for no limit");
+            }
             ttl = normalizeDuration(ttl);
             if (OperatorRole.parse(role) != OperatorRole.OPERATOR && tags != null) {
                 throw new IllegalArgumentException("only a credential with the role operator can be limited to tags");
             }
+        }
+
+        OperatorConfig withOwner(@Nullable String user) {
+            return new OperatorConfig(role, tags, user, ttl, description);
         }
 
         boolean isPermanentAdmin() {

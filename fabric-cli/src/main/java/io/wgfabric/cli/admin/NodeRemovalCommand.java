@@ -41,7 +41,9 @@ abstract class NodeRemovalCommand extends NodeBatchCommand {
         Map<String, NodeInfo> found = new HashMap<>();
         nodes.forEach(node -> found.put(node, find(api, node, devicesOnly)));
         Function<String, NodeInfo> infoOf = node -> Objects.requireNonNull(found.get(node));
-        List<TokenInfo> tokens = api.listTokens().value();
+        List<TokenInfo> tokens = tryRead(
+                        "the list of join tokens", () -> api.listTokens().value())
+                .orElse(List.of());
         confirmation.require(describeTokens(tokens, found.values(), "will be revoked") + "Permanently remove "
                 + (devicesOnly ? "device" : "node") + (found.size() == 1 ? " " : "s ") + String.join(", ", nodes)
                 + "?");

@@ -122,7 +122,7 @@ public final class OperatorCredentialCommand {
             }
             var config = new OperatorConfig(
                     Objects.requireNonNullElse(role, OperatorRole.OPERATOR).text(),
-                    new TreeSet<>(tags),
+                    tags.isEmpty() ? null : new TreeSet<>(tags),
                     owner,
                     ttl,
                     description);
@@ -219,18 +219,22 @@ public final class OperatorCredentialCommand {
             confirmation.require("Permanently revoke the credential of " + name + "?");
             RestFabricClient api = client.api();
             // Read first, because callers may revoke their own credential.
-            List<AccessItem> remaining = api.listCreatedByOperator(name).value();
-            String owner = api.listOperators().value().stream()
-                    .filter(operator -> name.equals(operator.name())
-                            || name.equals(operator.id().text()))
-                    .findFirst()
-                    .map(OperatorInfo::owner)
+            List<AccessItem> remaining = tryRead(
+                            "the list of what it has created",
+                            () -> api.listCreatedByOperator(name).value())
                     .orElse(null);
+            String owner =
+                    tryRead("the list of credentials", () -> api.listOperators().value()).orElse(List.of()).stream()
+                            .filter(operator -> name.equals(operator.name())
+                                    || name.equals(operator.id().text()))
+                            .findFirst()
+                            .map(OperatorInfo::owner)
+                            .orElse(null);
             api.revokeOperator(name);
             printer.printValue(
                     new RevokeResult(owner, remaining),
                     () -> "Revoked operator " + name + ".\n"
-                            + (remaining.isEmpty()
+                            + (remaining == null || remaining.isEmpty()
                                     ? ""
                                     : "\nWhat it has created or admitted remains:\n"
                                             + AccessItemTable.withCommands(remaining))
@@ -239,6 +243,7 @@ public final class OperatorCredentialCommand {
                                     : "\nTo end all access of its owner, run: fabric user remove " + owner + "\n"));
         }
 
-        private record RevokeResult(@Nullable String owner, List<AccessItem> remaining) {}
+        private record RevokeResult(
+                @Nullable String owner, @Nullable List<AccessItem> remaining) {}
     }
 }

@@ -12,6 +12,7 @@ import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.manager.internal.client.RestFabricClient;
+import io.wgfabric.manager.internal.rest.messages.ApiResponses.SessionInfo;
 import io.wgfabric.manager.internal.rest.messages.OperatorInfo;
 import io.wgfabric.manager.internal.rest.messages.UserMessages.UserDetails;
 import java.io.IOException;
@@ -141,7 +142,14 @@ public final class UserCommand {
                 printer.out().println(formatItems(plan));
                 printer.out().flush();
             }
-            warnAboutCredentials(api, plan);
+            tryRead("the list of credentials", () -> api.listOperators().value())
+                    .ifPresent(operators -> warnAboutCredentials(operators, plan));
+            warnAboutNamesakes(api, plan.user());
+            boolean revokesCaller = revokesCaller(api, plan);
+            if (revokesCaller) {
+                printer.progress("Warning: this revokes the credential that you are using. Root on a manager can"
+                        + " create a new one with 'fabric operator create'.");
+            }
             if (dryRun) {
                 printer.printValue(plan, () -> "Nothing was changed.\n");
                 return;
@@ -150,12 +158,39 @@ public final class UserCommand {
             UserInfo removed =
                     api.removeUser(plan.user().id(), keepInfrastructure).value();
             printer.printValue(new UserDetails(removed, plan.items()), () -> formatResult(plan));
-            rollout.report(api, printer);
+            if (!revokesCaller) {
+                rollout.report(api, printer);
+            }
         }
 
-        private void warnAboutCredentials(RestFabricClient api, UserDetails plan) {
+        private boolean revokesCaller(RestFabricClient api, UserDetails plan) {
+            return tryRead(
+                            "the ID of your credential",
+                            () -> api.getSignInOptions().value())
+                    .map(options -> options.session())
+                    .map(SessionInfo::operator)
+                    .filter(id -> plan.items().stream().map(AccessItem::id).anyMatch(id.text()::equals))
+                    .isPresent();
+        }
+
+        /** One person can be both a local user and a user of the provider. The later name then has a suffix. */
+        private void warnAboutNamesakes(RestFabricClient api, UserInfo target) {
+            tryRead("the list of users", () -> api.listUsers().value()).orElse(List.of()).stream()
+                    .filter(other -> other.status() != UserInfo.Status.REMOVED
+                            && !other.id().equals(target.id()))
+                    .filter(other -> withoutSuffix(other).equals(withoutSuffix(target)))
+                    .forEach(other -> printer.progress("Warning: the user " + other.name()
+                            + " may be the same person, and is not removed. Check with: fabric user show "
+                            + other.id()));
+        }
+
+        private static String withoutSuffix(UserInfo info) {
+            return info.name().replaceFirst("-[0-9a-f]{8}$", "");
+        }
+
+        private void warnAboutCredentials(List<OperatorInfo> operators, UserDetails plan) {
             List<String> planned = plan.items().stream().map(AccessItem::id).toList();
-            List<OperatorInfo> remaining = api.listOperators().value().stream()
+            List<OperatorInfo> remaining = operators.stream()
                     .filter(operator -> !planned.contains(operator.id().text()))
                     .toList();
             if (remaining.stream().map(OperatorInfo::role).noneMatch(OperatorRole.ADMIN.text()::equals)) {
@@ -183,7 +218,6 @@ public final class UserCommand {
             if (!kept.isEmpty()) {
                 text.append("\nThese were kept:\n").append(AccessItemTable.withCommands(kept));
             }
-
             return text.toString();
         }
 

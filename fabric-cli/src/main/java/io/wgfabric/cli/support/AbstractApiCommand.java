@@ -1,8 +1,11 @@
 package io.wgfabric.cli.support;
 
 import io.wgfabric.cli.output.OutputPrinter;
+import io.wgfabric.manager.client.FabricClientException;
 import java.io.IOException;
+import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.Supplier;
 import picocli.CommandLine.Mixin;
 
 /** Base class of the commands that call the manager API and print the response. */
@@ -21,5 +24,15 @@ public abstract class AbstractApiCommand implements Callable<Integer> {
     public final Integer call() throws IOException {
         run();
         return exitStatus;
+    }
+
+    /** Reads something that only informs the user. A failure is a warning, so that it cannot prevent a revocation. */
+    protected final <T> Optional<T> tryRead(String subject, Supplier<T> read) {
+        try {
+            return Optional.of(read.get());
+        } catch (FabricClientException e) {
+            printer.progress("Warning: " + subject + " is unavailable: " + e.getMessage());
+            return Optional.empty();
+        }
     }
 }

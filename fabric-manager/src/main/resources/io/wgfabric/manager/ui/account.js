@@ -79,14 +79,22 @@ function deviceActions(node, refresh) {
     button("Renew", `${node.id} renew`, () => change("POST", "/renew", "renewed")), button("Remove", `${node.id} remove`, remove, "danger"));
 }
 
+/** The name is the only free text in the request, so it is the cause of any validation error. */
+const isRejectedName = (error) => error.type === "name-taken" || (error.status === 400 && !error.type?.startsWith("token-"));
+
 function phoneCard() {
   // A rejected name does not use up the token, so the next attempt reuses it.
   let token;
   const enroll = async (device) => {
     token ??= (await call("POST", "/device-tokens")).token;
-    const created = await mutate("POST", "/v1/devices/join", { token, device });
+    const attempted = token;
     token = undefined;
-    return created;
+    return mutate("POST", "/v1/devices/join", { token: attempted, device }).catch((error) => {
+      if (isRejectedName(error)) {
+        token = attempted;
+      }
+      throw error;
+    });
   };
   const content = el("div", {}, button("Add a phone", "phone", () => {
     content.replaceChildren(addDeviceForm([], enroll));

@@ -5,6 +5,7 @@ export class ApiError extends Error {
   constructor(status, problem) {
     super(problem.detail || `the manager returned HTTP ${status}`);
     this.status = status;
+    this.type = problem.type?.split(":").pop();
   }
 }
 

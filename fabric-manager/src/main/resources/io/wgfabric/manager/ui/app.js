@@ -141,6 +141,7 @@ function route() {
   activeView = view.mount(container, {
     canWrite: session.role !== "viewer",
     isAdmin: session.role === "admin",
+    credentialId: session.operator,
     item,
     params: new URLSearchParams(query),
     setParams: (params) => history.replaceState(null, "", fragment(path, params)),

@@ -1,4 +1,4 @@
-// Detects cluster health issues, most severe first. An offline device is not an issue, because phones sleep.
+// Detects cluster health issues, most severe first. An offline phone or laptop is not an issue, because they sleep.
 import { byName } from "./api.js";
 import { el, link, nodeLink, relativeTime } from "./dom.js";
 import { actionButtons } from "./nodes.js";
@@ -6,6 +6,8 @@ import { actionButtons } from "./nodes.js";
 const MAX_LISTED_ISSUES = 10;
 
 const ACTIVE_RAFT_ROLES = ["leader", "follower", "learner"];
+
+const isAsleep = (node) => node.status !== "online" && node.owner?.expires && !node.hub && !node.routes?.length;
 
 /** Returns a node's issues, each with "critical", "text", the affected "node" and the suggested "actions". */
 function nodeIssues(node, cluster) {
@@ -17,7 +19,7 @@ function nodeIssues(node, cluster) {
   if (manager && !ACTIVE_RAFT_ROLES.includes(manager.role)) {
     return issue(true, ["is a manager that is not participating in Raft. Start it, or remove it if its disk is lost."], "Remove");
   }
-  if (node.device) return [];
+  if (node.device || isAsleep(node)) return [];
   if (node.filterError) return issue(true, [`has no packet filter: ${node.filterError}`], "Quarantine");
   if (node.cause?.startsWith("cannot pass traffic")) return issue(true, [node.cause]);
   if (node.status === "offline") return issue(true, ["went offline ", relativeTime(node.statusSince), ". Check its agent, or remove the node if it no longer exists."], "Remove");

@@ -31,9 +31,10 @@ async function createCredential(values) {
 }
 
 async function revoke(operator, context) {
-  const created = await list(`/v1/operators/${operator.id}/created`);
-  const remaining = table("This credential created the following, which will keep working. Revoke them separately, or remove the credential’s owner on the Users page.", ["Name", "Type", "Expires"],
+  const createdTable = (created) => table("This credential created the following, which will keep working. Revoke them separately, or remove the credential’s owner on the Users page.", ["Name", "Type", "Expires"],
     created.map((item) => [twoLines(item.name, item.description), itemKind(item), timeOrNever(item.expires)]), "Nothing that this credential created still grants access.", { sortable: false });
+  const remaining = await list(`/v1/operators/${operator.id}/created`).then(createdTable,
+    (error) => el("p", { class: "notice mild" }, `The list of what this credential created is unavailable: ${error.message}`));
   if (await confirmDialog(`Revoke ${operator.name}?`, "The credential and its sessions will be invalidated on all managers immediately.", "Revoke", [remaining], true)) {
     await runAction(() => mutate("DELETE", `/v1/operators/${operator.id}`), `${operator.name} revoked`);
     context.refresh();

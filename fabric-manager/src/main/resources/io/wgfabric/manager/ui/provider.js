@@ -13,6 +13,9 @@ export async function redirectToProvider(returnTo) {
 
 /** Returns and forgets the URL fragment for the provider's response, or returns an empty string. */
 export function takeReturnFragment(response) {
+  if (!response.has("state")) {
+    return "";
+  }
   const returnTo = sessionStorage.getItem(response.get("state")) ?? "";
   sessionStorage.clear();
   return returnTo;

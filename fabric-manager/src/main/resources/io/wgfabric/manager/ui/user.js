@@ -1,5 +1,5 @@
 // The page of one user, with all that the user owns or has created.
-import { find, get, mutate } from "./api.js";
+import { find, get, list, mutate } from "./api.js";
 import { copyable } from "./clipboard.js";
 import { confirmDialog, notify, runAction } from "./dialog.js";
 import { button, checkbox, count, el, field, input, link, properties, relativeTime, render, splitList, status, tagList, twoLines } from "./dom.js";
@@ -12,16 +12,28 @@ const EFFECTS = { remove: "Removed", quarantine: "Quarantined", keep: "Kept" };
 
 const userPath = (id, suffix = "") => `/v1/users/${encodeURIComponent(id)}${suffix}`;
 
-async function remove(user) {
+const withoutSuffix = (user) => user.name.replace(/-[0-9a-f]{8}$/, "");
+
+/** One person can be both a local user and a user of the provider. The later name then has a suffix. */
+const namesakeWarnings = (user) => list("/v1/users").then(
+  (users) => users.filter((other) => other.status !== "removed" && other.id !== user.id && withoutSuffix(other) === withoutSuffix(user))
+    .map((other) => `The user ${other.name} may be the same person, and is not removed.`),
+  (error) => [`The list of users is unavailable: ${error.message}`]);
+
+async function remove(user, context) {
   const path = (keep) => userPath(user.id, `?keep-infrastructure=${keep}`);
-  const [full, partial] = await Promise.all([get(path(false)), get(path(true))]);
+  const [full, partial, warnings] = await Promise.all([get(path(false)), get(path(true)), namesakeWarnings(user)]);
+  if (full.items.some((item) => item.id === context.credentialId)) {
+    warnings.push("This revokes the credential that you are using. Root on a manager can create a new one with “fabric operator create”.");
+  }
+  const notices = warnings.map((text) => el("p", { class: "notice mild" }, text));
   const plan = el("div");
   const showPlan = ({ items }) => render(plan, table("What the removal does", ["Name", "Type", "Effect"],
     items.map((item) => [item.name, itemKind(item), EFFECTS[item.onRemoval]]), "This user has nothing that grants access.", { sortable: false }));
   const keepOption = checkbox("keep", "Keep the join rules, and the nodes that this user admitted but does not own");
   keepOption.addEventListener("change", (event) => showPlan(event.target.checked ? partial : full));
   showPlan(full);
-  const values = await confirmDialog(`Remove ${user.name}?`, "The user will no longer be able to sign in. Removed items cannot be restored.", "Remove", [plan, keepOption], true);
+  const values = await confirmDialog(`Remove ${user.name}?`, "The user will no longer be able to sign in. Removed items cannot be restored.", "Remove", [...notices, plan, keepOption], true);
   return values && runAction(() => mutate("DELETE", path(values.keep === "on")), `${user.name} removed`);
 }
 
@@ -43,7 +55,7 @@ async function editGroups(user) {
 }
 
 function actionButtons(user, context) {
-  const create = (label, action, kind) => button(label, label, () => action(user).then(context.refresh, (error) => notify(error.message, true)), kind);
+  const create = (label, action, kind) => button(label, label, () => action(user, context).then(context.refresh, (error) => notify(error.message, true)), kind);
   const isRemoved = user.status === "removed";
   return [
     context.canWrite && !user.issuer && !isRemoved && create("Edit groups", editGroups),

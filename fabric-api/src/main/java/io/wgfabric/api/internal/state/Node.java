@@ -193,6 +193,11 @@ public record Node(
         return isManager() || isHub() || !routing().approved().isEmpty();
     }
 
+    /** Returns whether a user has signed in for this node and it serves no others, as with a laptop. */
+    public boolean maySleep() {
+        return enrollment.owner != null && enrollment.owner.expires() != null && !isRouter();
+    }
+
     /** Returns when this node's keys became valid. Their age is measured from this time. */
     public Instant keysValidSince() {
         return keyState.since == null ? enrollment.joined : keyState.since;

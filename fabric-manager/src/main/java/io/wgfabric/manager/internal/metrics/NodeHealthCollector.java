@@ -44,7 +44,8 @@ public final class NodeHealthCollector implements MultiCollector {
 
         /** Ephemeral peers are expected to disappear, and each would leave series behind in Prometheus. */
         boolean isRelevant() {
-            return !node.ephemeral() || node.isRouter() || !conditions.isEmpty();
+            boolean isAsleep = !up && node.maySleep();
+            return !isAsleep && (!node.ephemeral() || node.isRouter() || !conditions.isEmpty());
         }
     }
 

@@ -177,9 +177,11 @@ final class StatusResource {
         TreeMap<String, Integer> counts = new TreeMap<>();
         EnumSet.complementOf(EnumSet.of(NodeInfo.Status.REMOVED)).forEach(status -> counts.put(status.text(), 0));
         for (Node node : view.nodes()) {
-            // Skip active devices: a phone that is switched off must not trigger an alert.
-            if (node.hasAgent() || !node.isActive()) {
-                counts.merge(NodeInfoMapper.status(node, context.presence()), 1, Integer::sum);
+            String status = NodeInfoMapper.status(node, context.presence());
+            boolean isAsleep = node.maySleep() && !status.equals(NodeInfo.Status.ONLINE.text());
+            // A phone that is switched off, or a laptop that sleeps, must not trigger an alert.
+            if (!node.isActive() || (node.hasAgent() && !isAsleep)) {
+                counts.merge(status, 1, Integer::sum);
             }
         }
         counts.put("total", counts.values().stream().mapToInt(count -> count).sum());

@@ -176,6 +176,7 @@ public final class UserspaceNode implements Closeable {
                         EnrollmentClient.NO_TIMEOUT,
                         message -> LOGGER.log(Level.WARNING, message),
                         token -> join(token, name, null, managers, null));
+                agent().retainedSettings().restore(store);
                 start(managers);
             }
         } catch (InterruptedException e) {

@@ -41,6 +41,9 @@ public final class EnrollmentClient {
     /** How often a refused JWT is presented again, in case an operator has corrected the join rule. */
     private static final Duration REFUSAL_RETRY_INTERVAL = Duration.ofMinutes(1);
 
+    /** How long a user waits for the prompt while the managers or the identity provider are unavailable. */
+    private static final Duration SIGN_IN_START_TIMEOUT = Duration.ofMinutes(1);
+
     /** RFC 8628 section 3.5. */
     private static final long SLOW_DOWN_SECONDS = 5;
 
@@ -149,7 +152,7 @@ public final class EnrollmentClient {
     public NodeSignInResult signIn(NodeSignInRequest request, Consumer<NodeSignIn> prompt, Consumer<String> onWait)
             throws IOException {
         try (ControlPlaneClient client = connect()) {
-            NodeSignIn signIn = new RetryTimer(NO_TIMEOUT, onWait)
+            NodeSignIn signIn = new RetryTimer(SIGN_IN_START_TIMEOUT, onWait)
                     .call(() -> client.call("POST", "/v1/join/sign-in", request, NodeSignIn.class));
             prompt.accept(signIn);
             var retries = new RetryTimer(Duration.ofSeconds(signIn.lifetimeSeconds()), onWait);
