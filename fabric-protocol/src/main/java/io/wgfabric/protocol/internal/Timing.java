@@ -1,6 +1,8 @@
 package io.wgfabric.protocol.internal;
 
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 
 /**
  * The intervals at which nodes show that they are alive, and the deadlines that depend on them. A manager sends its
@@ -40,7 +42,7 @@ public record Timing(
     /** How long an agent waits for a manager before it tries another. */
     public static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(3);
 
-    /** The longest time for which an agent backs off from overloaded managers. */
+    /** The longest time for which an agent backs off, unless its cluster has a longer {@link #reconnectSpread}. */
     public static final Duration MAX_RETRY_DELAY = Duration.ofSeconds(30);
 
     /** How late a probe may be before the agent moves its watch stream to another manager. */
@@ -55,6 +57,7 @@ public record Timing(
     /** The number of nodes from which idle ones are probed less often, and all report less often to a second manager. */
     public static final int LARGE_CLUSTER = 500;
 
+    private static final Duration MAX_RECONNECT_SPREAD = Duration.ofSeconds(80);
     private static final int SPARSE_FACTOR = 3;
     private static final int NODES_PER_SECOND_OF_SLACK = 250;
     private static final int MAX_SLACK_SECONDS = 8;
@@ -147,7 +150,12 @@ public record Timing(
 
     /** Returns the time over which all nodes spread their attempts to connect, so that the managers can keep up. */
     public static Duration reconnectSpread(int clusterSize) {
-        return Duration.ofMillis(Math.min(8L * clusterSize, MAX_RETRY_DELAY.toMillis()));
+        return Duration.ofMillis(Math.min(8L * clusterSize, MAX_RECONNECT_SPREAD.toMillis()));
+    }
+
+    /** Returns the longest time for which the agents of a cluster back off from overloaded managers. */
+    public static Duration maxRetryDelay(int clusterSize) {
+        return Collections.max(List.of(MAX_RETRY_DELAY, reconnectSpread(clusterSize)));
     }
 
     /** Returns the time over which all nodes spread their reports of a new netmap, in whole heartbeat intervals. */

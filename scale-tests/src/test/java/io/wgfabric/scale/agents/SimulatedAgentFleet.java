@@ -47,9 +47,12 @@ final class SimulatedAgentFleet implements AutoCloseable {
             "-Djdk.internal.httpclient.selectorTimeout=30000",
             "-Djdk.httpclient.keepalive.timeout.h2=320");
 
-    /** Real agents take no CPU time from the managers. Linux may share the CPUs by session, and then ignores nice(1). */
+    /**
+     * Real agents take no CPU time from the managers, so even ten processes together get a smaller share than these. Linux may
+     * share the CPUs by session, and then ignores nice(1).
+     */
     private static final List<String> LOW_PRIORITY =
-            List.of("setsid", "sh", "-c", "echo 7 2>&- >/proc/self/autogroup; exec nice -n 7 \"$@\"", "-");
+            List.of("setsid", "sh", "-c", "echo 13 2>&- >/proc/self/autogroup; exec nice -n 13 \"$@\"", "-");
 
     private final List<String> managers;
     private final ControlPlaneClient admin;
@@ -96,7 +99,7 @@ final class SimulatedAgentFleet implements AutoCloseable {
     void changeAllNetmaps() {
         var body = Map.of("domain", "change-" + ++changeCount + ".internal");
         String requestId = UUID.randomUUID().toString();
-        Await.until("the managers to accept a change", PROPAGATION_TIMEOUT, () -> {
+        Await.until("the managers to accept a change", propagationTimeout(), () -> {
             try {
                 admin.call("PUT", "/v1/dns/domain", body, Void.class, requestId);
                 return true;
@@ -122,12 +125,16 @@ final class SimulatedAgentFleet implements AutoCloseable {
         long start = System.nanoTime();
         change.run();
         report.series(name + ": until acknowledged").recordSince(start);
-        List<Duration> delays = send(processes, "await", PROPAGATION_TIMEOUT.multipliedBy(Math.max(1, size / 2_000)))
+        List<Duration> delays = send(processes, "await", propagationTimeout())
                 .mapToObj(arrival -> Duration.ofNanos(arrival - start))
                 .toList();
         delays.forEach(report.series(name + ": until received by each agent")::record);
         assertEquals(affected, delays.size(), name + ": agents that have received the change");
         return Collections.max(delays);
+    }
+
+    private Duration propagationTimeout() {
+        return PROPAGATION_TIMEOUT.multipliedBy(Math.max(1, size / 2_000));
     }
 
     private static LongStream send(List<Process> targets, Object... command) {

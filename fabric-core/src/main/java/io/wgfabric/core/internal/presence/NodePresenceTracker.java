@@ -324,7 +324,7 @@ public final class NodePresenceTracker {
 
     private void extendOverload(Instant now, boolean shedding) {
         Duration backoff = shedding
-                ? Timing.MAX_RETRY_DELAY.plus(timing.offlineAfter())
+                ? Timing.maxRetryDelay(clusterSize).plus(timing.offlineAfter())
                 : Timing.reconnectSpread(clusterSize).plus(timing.heartbeatInterval());
         overloads.extend(now, now.plus(backoff));
     }

@@ -33,7 +33,7 @@ public final class Backoff {
     public Duration next(ControlPlaneException failure, int clusterSize) {
         Duration jitter;
         if (failure.is(ApiProblemType.OVERLOADED)) {
-            jitter = nextWithin(MAX_CEILING.multipliedBy(2), Timing.MAX_RETRY_DELAY);
+            jitter = nextWithin(MAX_CEILING.multipliedBy(2), Timing.maxRetryDelay(clusterSize));
         } else if (failure.is(ApiProblemType.NODE_QUARANTINED) || failure.is(ApiProblemType.NODE_EXPIRED)) {
             jitter = nextWithin(INITIAL_CEILING, Timing.MAX_RETRY_DELAY);
         } else {

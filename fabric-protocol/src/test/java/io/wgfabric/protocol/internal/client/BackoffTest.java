@@ -60,6 +60,6 @@ class BackoffTest {
     void largeClusterSpreadsOnlyRepeatedAttemptsWidely() {
         var refused = new ControlPlaneException(ControlPlaneException.UNREACHABLE, "unreachable", "refused");
         assertSpreadsOver(Duration.ZERO, Duration.ofSeconds(8), () -> new Backoff().next(refused, 10_000));
-        assertSpreadsOver(Duration.ZERO, Duration.ofSeconds(30), () -> backoff.next(refused, 10_000));
+        assertSpreadsOver(Duration.ZERO, Duration.ofSeconds(80), () -> backoff.next(refused, 10_000));
     }
 }
