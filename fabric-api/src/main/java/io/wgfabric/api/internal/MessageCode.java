@@ -54,7 +54,7 @@ public enum MessageCode {
     USER_SESSION_REPLACED("the user has signed in again or was removed"),
     USER_WITH_GROUPS("user %s, groups %s"),
     USER_RENAMED("renamed user %s to %s"),
-    USER_REMOVED("user %s: %s items removed, %s nodes quarantined, %s items kept"),
+    USER_REMOVED("user %s: items removed: %s, quarantined: %s, kept: %s"),
     REFRESH_TOKEN_INVALID("the identity provider's refresh token is too long"),
     REFRESH_TOKENS_STORED("stored the new refresh tokens of %s users"),
     REMOVED_BY_OWNER("removed by its owner"),

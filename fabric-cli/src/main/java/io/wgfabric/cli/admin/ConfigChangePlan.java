@@ -5,9 +5,9 @@ import static io.wgfabric.cli.admin.DeclarativeClusterConfig.orEmpty;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.UserSyntax;
 import io.wgfabric.api.internal.state.DnsSettings;
 import io.wgfabric.api.internal.state.JoinRule;
-import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.DnsName;
 import io.wgfabric.api.net.DnsRecord;
@@ -348,7 +348,7 @@ final class ConfigChangePlan {
             return;
         }
         UserInfo user = live.findOwner(owner).orElse(null);
-        if (user == null && !User.isValidName(owner)) {
+        if (user == null && !UserSyntax.isValidName(owner)) {
             throw new IllegalArgumentException("the owner of " + item + " is neither a valid name nor a user's ID");
         }
         if (user != null && user.status() == UserInfo.Status.REMOVED) {
