@@ -57,8 +57,8 @@ class UserRemovalTest extends AccessTestBase {
 
         assertEquals(
                 keepInfrastructure
-                        ? "user alice: 7 items removed, 0 nodes quarantined, 3 items kept"
-                        : "user alice: 8 items removed, 2 nodes quarantined, 0 items kept",
+                        ? "user alice: items removed: 7, quarantined: 0, kept: 3"
+                        : "user alice: items removed: 8, quarantined: 2, kept: 0",
                 lastAuditDetail());
         NodeState admitted = keepInfrastructure ? ACTIVE : QUARANTINED;
         assertEquals(Optional.empty(), machine.state.find(FIRST));
