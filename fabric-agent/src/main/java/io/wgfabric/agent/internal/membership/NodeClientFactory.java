@@ -63,7 +63,10 @@ public final class NodeClientFactory {
                         () -> cas, identity.cluster(), node -> node.role() == NodeRole.MGMT, InstantSource.system()),
                 identity.managers());
         try {
-            return client.preferring(store.netmap().managerApis());
+            // A user's link names the manager that responds, and the provider may accept only the name used for the
+            // join.
+            return client.preferring(store.netmap().managerApis())
+                    .preferring(identity.managers().stream().limit(1).toList());
         } catch (IOException e) {
             return client;
         }
