@@ -15,6 +15,8 @@ import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -22,6 +24,7 @@ import picocli.CommandLine.Option;
 /** Command-line options for the agent on a peer. The agent runs after the node has joined. */
 final class AgentOptions {
     private static final Logger LOGGER = System.getLogger(AgentOptions.class.getName());
+    private static final long MAX_START_SECONDS = 30;
 
     @Option(
             names = "--metrics-file",
@@ -41,18 +44,35 @@ final class AgentOptions {
     boolean runAgent(
             LocalNodeStore store, List<String> managers, boolean leaveOnStop, Predicate<Agent> rejoins, PrintWriter out)
             throws IOException, InterruptedException {
-        Agent agent = Agent.start(store, managers);
-        var localApi = new LocalApiServer(store.apiSocket());
-        localApi.start();
-        AgentApi.register(localApi, agent, store);
-        Closeable shutdown = () -> {
-            localApi.close();
-            agent.close();
-            if (leaveOnStop && store.hasJoined()) {
-                leave(store);
-            }
-        };
-        return supervise(store, agent, localApi, shutdown, () -> {}, rejoins, out);
+        var started = new CountDownLatch(1);
+        if (leaveOnStop) {
+            // Otherwise a signal during the start would leave an ephemeral node registered, with its tunnel up.
+            Runtime.getRuntime().addShutdownHook(new Thread(() -> awaitStart(started), "fabric-await-start"));
+        }
+        try {
+            Agent agent = Agent.start(store, managers);
+            var localApi = new LocalApiServer(store.apiSocket());
+            localApi.start();
+            AgentApi.register(localApi, agent, store);
+            Closeable shutdown = () -> {
+                localApi.close();
+                agent.close();
+                if (leaveOnStop && store.hasJoined()) {
+                    leave(store);
+                }
+            };
+            return supervise(store, agent, localApi, shutdown, started::countDown, rejoins, out);
+        } finally {
+            started.countDown();
+        }
+    }
+
+    private static void awaitStart(CountDownLatch started) {
+        try {
+            var unused = started.await(MAX_START_SECONDS, TimeUnit.SECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     /**
@@ -86,7 +106,11 @@ final class AgentOptions {
             Runtime.getRuntime().halt(0);
         };
         var hook = new Thread(stop, "fabric-stop");
-        Runtime.getRuntime().addShutdownHook(hook);
+        try {
+            Runtime.getRuntime().addShutdownHook(hook);
+        } catch (IllegalStateException alreadyStopping) {
+            stop.run();
+        }
         onReady.run();
         Optional<String> removal = agent.awaitRemoval();
         boolean joinsAgain = rejoins.test(agent);

@@ -105,7 +105,7 @@ function phoneCard() {
 }
 
 const computerCard = () => el("section", { class: "card stack" }, el("h2", {}, "Computers"),
-  el("p", { class: "soft" }, "Run this command as root on the computer, and open the link that it prints."),
+  el("p", { class: "soft" }, "Run this command as root on a Linux computer, and open the link that it prints. Add a Windows or macOS computer like a phone."),
   el("div", {}, el("code", { class: "joinline mono" }, provider.joinCommand), button("Copy", "copy", () => copy(provider.joinCommand))));
 
 function showDevices(confirmation) {

@@ -26,6 +26,7 @@ import java.net.URISyntaxException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -138,8 +139,10 @@ final class WebUiSessionResource {
     /** Responds with the available sign-in methods. Open to anyone, so that loading the UI is not audited. */
     void signInOptions(RestExchange exchange) {
         exchange.noStore();
-        IdentityProviderInfo provider =
-                oidc.store().provider().map(this::signInOptions).orElse(null);
+        IdentityProviderInfo provider = oidc.store()
+                .provider()
+                .map(settings -> signInOptions(settings, exchange))
+                .orElse(null);
         if (provider == null || !"browser".equals(exchange.queryParam("begin"))) {
             exchange.sendJson(200, new SignInOptions(currentSession(exchange), provider, null));
             return;
@@ -151,16 +154,19 @@ final class WebUiSessionResource {
         support.respondInline(exchange, url, 200, uri -> new SignInOptions(null, provider, uri.toString()));
     }
 
-    private IdentityProviderInfo signInOptions(IdentityProvider provider) {
-        String target = " --manager " + context.apiAddress() + " --pin "
-                + context.keyring().clusterPin();
+    private IdentityProviderInfo signInOptions(IdentityProvider provider, RestExchange exchange) {
+        String pin = " --pin " + context.keyring().clusterPin();
+        // The node prints a link to the manager that it is given, so that must be a name that works in this browser.
+        String host = Optional.ofNullable(exchange.header("Host"))
+                .map(name -> name.matches(".*:[0-9]+") ? name : name + ":443")
+                .orElse(context.apiAddress());
         return new IdentityProviderInfo(
                 provider.issuer(),
                 provider.client(),
                 provider.scopes(),
                 provider.recheck().toSeconds(),
-                "fabric operator login" + target,
-                provider.nodes() == null ? null : "fabric peer join" + target + " --login");
+                "fabric operator login --manager " + context.apiAddress() + pin,
+                provider.nodes() == null ? null : "fabric peer join --manager " + host + pin + " --login");
     }
 
     private static SignInAttempt attempt(RestExchange exchange, String secret) {

@@ -63,7 +63,8 @@ public final class WorkloadAuthenticator {
         if (candidates.isEmpty()) {
             return CompletableFuture.failedFuture(refuse(
                     "claim 'iss'",
-                    "no join rule matches the claim 'iss' of this JWT; add one with 'fabric apply'",
+                    "no join rule matches the claim 'iss' of this JWT, which is " + jwt.describe("iss")
+                            + "; add one with 'fabric apply'",
                     source));
         }
         // Kubernetes clusters often share an issuer URL, so each rule's own keys decide.
