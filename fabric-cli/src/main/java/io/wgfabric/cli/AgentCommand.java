@@ -4,7 +4,7 @@ import static java.util.stream.Collectors.joining;
 
 import io.wgfabric.agent.internal.Agent;
 import io.wgfabric.agent.internal.launcher.HostAgentLauncher;
-import io.wgfabric.agent.internal.settings.RetainedSettings;
+import io.wgfabric.agent.internal.membership.RetainedSettings;
 import io.wgfabric.agent.internal.system.DefaultNodeName;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;

@@ -1,7 +1,7 @@
 package io.wgfabric.peer;
 
 import io.wgfabric.agent.internal.Agent;
-import io.wgfabric.agent.internal.settings.RetainedSettings;
+import io.wgfabric.agent.internal.membership.RetainedSettings;
 import io.wgfabric.agent.internal.system.DefaultNodeName;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;

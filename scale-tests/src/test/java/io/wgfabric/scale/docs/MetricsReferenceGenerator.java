@@ -42,7 +42,7 @@ final class MetricsReferenceGenerator {
                 managers with `max`, not `sum`: `max by (role) (increase(fabric_node_joins_total[1h]))`.
 
                 Metrics with a `node` label cover at most %d active nodes, starting with those that are offline or have a condition.
-                They exclude devices, and ephemeral peers that have no other function and no condition. Only a subnet router with a
+                They exclude devices, offline laptops of signed-in users, and ephemeral peers that have no other function and no condition. Only a subnet router with a
                 standby reports `subnet_unreachable`.
                 %s
                 ## Agent metrics

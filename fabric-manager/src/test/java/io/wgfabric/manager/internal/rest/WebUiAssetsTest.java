@@ -114,8 +114,8 @@ class WebUiAssetsTest {
 
     @Test
     void filesUseNoUnsafeDomOrStorageApis() throws Exception {
-        Pattern forbidden = Pattern.compile(
-                "innerHTML|outerHTML|insertAdjacent|document\\.write|eval\\(|Function\\(|localStorage"
+        Pattern forbidden =
+                Pattern.compile("innerHTML|outerHTML|insertAdjacent|document\\.write|eval\\(|Function\\(|localStorage"
                         + "|document\\.cookie|\\son[a-z]+=|style=");
         for (String name : WebUiAssets.FILE_NAMES) {
             String content = get(path(name)).body();

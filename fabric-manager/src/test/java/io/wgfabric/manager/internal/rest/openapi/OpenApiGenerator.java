@@ -1,9 +1,9 @@
 package io.wgfabric.manager.internal.rest.openapi;
 
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.ACCOUNT;
-import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.BACKUP;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.ADMIN;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.ANYONE;
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.BACKUP;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.OPERATOR;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.VIEWER;
 
@@ -53,7 +53,7 @@ public final class OpenApiGenerator {
     private static final Pattern UPPER_CASE_IN_TITLE = Pattern.compile("\\b(api|ca|dns|ipam)\\b|\\bip(?=v)|^.");
     private static final String NODE_SCHEME = "node";
     private static final String OPERATOR_SCHEME = "operator";
-private static final String ACCOUNT_SCHEME = "account";
+    private static final String ACCOUNT_SCHEME = "account";
 
     private final JavadocReader javadoc = new JavadocReader();
     private final JsonSchemaGenerator schemas = new JsonSchemaGenerator(javadoc);
@@ -117,8 +117,13 @@ private static final String ACCOUNT_SCHEME = "account";
                         "description",
                         "The `credential` field of the file that `fabric operator create` writes,"
                                 + " or a user's credential or ID token. Permissions depend on the role.");
-        schemes.putObject(ACCOUNT_SCHEME).put("type", "http").put("scheme", "bearer").put("description", "The credential that `POST /v1/account/sign-in` returns. It manages only the user's own nodes.");
-schemes.putObject(NODE_SCHEME)
+        schemes.putObject(ACCOUNT_SCHEME)
+                .put("type", "http")
+                .put("scheme", "bearer")
+                .put(
+                        "description",
+                        "The credential that `POST /v1/account/sign-in` returns. It manages only the user's own nodes.");
+        schemes.putObject(NODE_SCHEME)
                 .put("type", "mutualTLS")
                 .put(
                         "description",
@@ -170,9 +175,11 @@ schemes.putObject(NODE_SCHEME)
     }
 
     private static String describeAccess(Set<AccessRequirement> allowed) {
-        if (allowed.contains(ACCOUNT)) { return "Requires an account credential."; }
-String backup = allowed.contains(BACKUP) ? " The role `backup` is also allowed." : "";
-return OPERATOR_ROLES.stream()
+        if (allowed.contains(ACCOUNT)) {
+            return "Requires an account credential.";
+        }
+        String backup = allowed.contains(BACKUP) ? " The role `backup` is also allowed." : "";
+        return OPERATOR_ROLES.stream()
                 .filter(allowed::contains)
                 .findFirst()
                 .map(role -> "Minimum role: `" + role.name().toLowerCase(Locale.ROOT) + "`." + backup)
@@ -186,8 +193,10 @@ return OPERATOR_ROLES.stream()
         if (allowed.contains(ANYONE)) {
             security.addObject();
         }
-        if (allowed.contains(ACCOUNT)) { security.addObject().putArray(ACCOUNT_SCHEME); }
-if (allowed.contains(BACKUP) || !Collections.disjoint(allowed, OPERATOR_ROLES)) {
+        if (allowed.contains(ACCOUNT)) {
+            security.addObject().putArray(ACCOUNT_SCHEME);
+        }
+        if (allowed.contains(BACKUP) || !Collections.disjoint(allowed, OPERATOR_ROLES)) {
             security.addObject().putArray(OPERATOR_SCHEME);
         }
         EnumSet<AccessRequirement> nodes = EnumSet.copyOf(allowed);

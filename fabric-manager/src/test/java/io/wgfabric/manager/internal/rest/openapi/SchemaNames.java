@@ -1,7 +1,5 @@
 package io.wgfabric.manager.internal.rest.openapi;
 
-import io.wgfabric.api.security.UserInfo;
-import io.wgfabric.api.security.AccessItem;
 import static java.util.Map.entry;
 
 import io.wgfabric.api.TokenInfo;
@@ -11,7 +9,9 @@ import io.wgfabric.api.net.AddressStatus;
 import io.wgfabric.api.net.DnsRecord;
 import io.wgfabric.api.net.DnsUpstream;
 import io.wgfabric.api.node.NodeState;
+import io.wgfabric.api.security.AccessItem;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.UserInfo;
 import io.wgfabric.core.internal.log.RaftRole;
 import io.wgfabric.manager.client.model.AddDeviceResponse;
 import io.wgfabric.manager.client.model.CreateTokenResponse;
@@ -35,7 +35,10 @@ import java.util.Map;
 final class SchemaNames {
     /** The types whose Java name would be ambiguous or meaningless in a flat namespace. */
     private static final Map<Class<?>, String> RENAMED = Map.ofEntries(
-            entry(AccessItem.Action.class, "RemovalAction"), entry(AccessItem.Kind.class, "AccessItemKind"), entry(Actor.Kind.class, "ActorKind"), entry(Actor.User.class, "ActingUser"),
+            entry(AccessItem.Action.class, "RemovalAction"),
+            entry(AccessItem.Kind.class, "AccessItemKind"),
+            entry(Actor.Kind.class, "ActorKind"),
+            entry(Actor.User.class, "ActingUser"),
             entry(AddressStatus.State.class, "AddressState"),
             entry(AddDeviceResponse.class, "AddedDevice"),
             entry(DnsNameInfo.class, "DnsRecord"),
@@ -63,7 +66,8 @@ final class SchemaNames {
             entry(StatusResponse.RaftInfo.class, "RaftStatus"),
             entry(TokenInfo.State.class, "TokenState"),
             entry(CreateTokenResponse.class, "CreatedToken"),
-            entry(TunnelStatus.Transport.class, "RelayTransport"), entry(UserInfo.Status.class, "UserStatus"));
+            entry(TunnelStatus.Transport.class, "RelayTransport"),
+            entry(UserInfo.Status.class, "UserStatus"));
 
     private SchemaNames() {}
 

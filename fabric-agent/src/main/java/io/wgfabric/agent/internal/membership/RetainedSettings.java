@@ -1,6 +1,6 @@
-package io.wgfabric.agent.internal.settings;
+package io.wgfabric.agent.internal.membership;
 
-import io.wgfabric.agent.internal.membership.NodeClientFactory;
+import io.wgfabric.agent.internal.settings.HostSettingsStore;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
