@@ -197,7 +197,7 @@ public final class UserCommand {
                 printer.progress("Warning: no admin credential will remain. To create one, delete any operator.json"
                         + " from a manager's data directory, and run there: fabric operator create NAME --role admin");
             }
-            // A credential that was created without --owner is not part of the plan, whoever holds it.
+            // A credential that was created without --owner is not part of the plan, even if the user holds it.
             remaining.stream()
                     .filter(operator -> operator.owner() == null
                             && operator.name().equals(plan.user().name()))

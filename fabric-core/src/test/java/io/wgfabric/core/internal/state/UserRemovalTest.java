@@ -77,7 +77,7 @@ class UserRemovalTest extends AccessTestBase {
     @Test
     void removalFollowsAChainOfCredentialsEvenIfOneIsRevoked() {
         Actor first = createAdmin(ALICE_AS_ADMIN, 2, null);
-        Actor second = createAdmin(first, 3, "somebody-else");
+        Actor second = createAdmin(first, 3, "another-owner");
         joinServer(second, 1);
         machine.commit(second, new Command.RevokeOperator(OperatorId.of(2)));
 
