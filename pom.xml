@@ -44,6 +44,7 @@
     <module>fabric-manager</module>
     <module>javalin-adapter</module>
     <module>fabric-peer</module>
+    <module>fabric-spring-boot-starter</module>
     <module>fabric-cli</module>
     <module>simulation</module>
     <module>fabric-lab</module>
@@ -130,6 +131,8 @@
     <slf4j.version>2.0.20</slf4j.version>
     <spring-boot.version>4.2.1</spring-boot.version>
     <testcontainers.version>2.0.5</testcontainers.version>
+    <!-- Must match Spring Boot's version. -->
+    <tomcat.version>11.0.30</tomcat.version>
     <vertx.version>5.0.10</vertx.version>
   </properties>
 
@@ -184,6 +187,11 @@
       <dependency>
         <groupId>io.wgfabric</groupId>
         <artifactId>fabric-peer</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.wgfabric</groupId>
+        <artifactId>fabric-spring-boot-starter</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

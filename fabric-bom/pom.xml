@@ -120,6 +120,11 @@
       </dependency>
       <dependency>
         <groupId>io.wgfabric</groupId>
+        <artifactId>fabric-spring-boot-starter</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.wgfabric</groupId>
         <artifactId>fabric-cli</artifactId>
         <version>${project.version}</version>
       </dependency>

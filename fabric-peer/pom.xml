@@ -35,6 +35,13 @@
       <groupId>io.netty</groupId>
       <artifactId>netty-codec-socks</artifactId>
     </dependency>
+    <!-- Only for OverlayConnector. -->
+    <dependency>
+      <groupId>org.apache.tomcat.embed</groupId>
+      <artifactId>tomcat-embed-core</artifactId>
+      <version>${tomcat.version}</version>
+      <optional>true</optional>
+    </dependency>
     <dependency>
       <groupId>org.awaitility</groupId>
       <artifactId>awaitility</artifactId>
