@@ -75,7 +75,8 @@ open module io.wgfabric.protocol {
             io.wgfabric.jgroups,
             io.wgfabric.manager,
             io.wgfabric.peer,
-            io.wgfabric.simulation;
+            io.wgfabric.simulation,
+            io.wgfabric.test;
     exports io.wgfabric.protocol.internal.system to
             io.wgfabric.agent,
             io.wgfabric.core,

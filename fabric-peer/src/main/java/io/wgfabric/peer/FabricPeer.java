@@ -18,6 +18,8 @@ import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import io.wgfabric.protocol.internal.crypto.ClusterPin;
 import io.wgfabric.protocol.internal.node.EnrollmentClient;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
+import io.wgfabric.protocol.internal.storage.IdentityStore;
+import io.wgfabric.protocol.internal.storage.InMemoryDataDirectory;
 import io.wgfabric.protocol.internal.system.WireGuardPorts;
 import java.io.Closeable;
 import java.io.IOException;
@@ -58,7 +60,7 @@ import org.jspecify.annotations.Nullable;
  * process, which exits with the JVM. If the helper dies, its connections fail with an {@link IOException} and the peer
  * restarts it. Server sockets and UDP sockets keep their ports and continue.
  *
- * <p>Thread-safe. A JVM can run several peers, each with its own data directory.
+ * <p>Thread-safe. A JVM can run several peers, but they cannot share a data directory.
  */
 public final class FabricPeer implements Closeable {
     static final int CONNECT_TIMEOUT_MILLIS = 30_000;
@@ -83,7 +85,16 @@ public final class FabricPeer implements Closeable {
      *     Store nothing else in it.
      */
     public static Builder builder(Path dataDirectory) {
-        return new Builder(dataDirectory);
+        return new Builder(Objects.requireNonNull(dataDirectory));
+    }
+
+    /**
+     * Returns a builder for a peer that keeps its identity, keys and configuration only in memory. Each start joins as
+     * a new node, so it needs a reachable manager, and an ephemeral token or an {@link Builder#idTokenFile}. The helper
+     * and the sockets are in a private directory under {@code java.io.tmpdir}, which {@link #close} deletes.
+     */
+    public static Builder builder() {
+        return new Builder(null);
     }
 
     /** Returns the running peer with the given name, or the only one if that is null. */
@@ -288,7 +299,7 @@ public final class FabricPeer implements Closeable {
         private static final long POLL_MILLIS = 100;
         private static final Duration MEMBERSHIP_TIMEOUT = Duration.ofSeconds(5);
 
-        private final Path dataDirectory;
+        private final @Nullable Path dataDirectory;
         private @Nullable String token;
         private @Nullable Path idTokenFile;
         private @Nullable ClusterPin pin;
@@ -298,8 +309,8 @@ public final class FabricPeer implements Closeable {
         private List<String> managers = List.of();
         private Duration startTimeout = Duration.ofSeconds(30);
 
-        private Builder(Path dataDirectory) {
-            this.dataDirectory = Objects.requireNonNull(dataDirectory);
+        private Builder(@Nullable Path dataDirectory) {
+            this.dataDirectory = dataDirectory;
         }
 
         /** Sets the join token. It is ignored, and may be null, once the data directory belongs to a node. */
@@ -373,14 +384,14 @@ public final class FabricPeer implements Closeable {
          * manager is reachable. An ephemeral one first waits up to 5 s for a manager, and joins again if it has been removed.
          *
          * @throws IOException if the helper cannot run, the data directory is in use, the join fails or the timeout passes.
-         *     Repeating the call does not use the token twice.
+         *     With a data directory, repeating the call does not use the token twice.
          * @throws IllegalStateException if an {@link #idTokenFile} comes with a token, or without a pin and managers
          */
         public FabricPeer start() throws IOException {
             if (idTokenFile != null && (pin == null || managers.isEmpty() || token != null)) {
                 throw new IllegalStateException("idTokenFile requires pin and managers, and excludes token");
             }
-            var store = new LocalNodeStore(dataDirectory);
+            var store = openStore();
             boolean mayHaveExpired =
                     store.hasJoined() && UserspaceSettings.load(store).ephemeral();
             var retained = mayHaveExpired && idTokenFile != null ? RetainedSettings.read(store) : RetainedSettings.NONE;
@@ -396,6 +407,17 @@ public final class FabricPeer implements Closeable {
             }
         }
 
+        private LocalNodeStore openStore() throws IOException {
+            if (dataDirectory != null) {
+                return new LocalNodeStore(dataDirectory);
+            }
+            if (idTokenFile == null && (token == null || token.isBlank())) {
+                throw new IOException("a peer without a data directory needs a token or an ID token file; create a"
+                        + " token with 'fabric token create --role peer --ephemeral'");
+            }
+            return new LocalNodeStore(new IdentityStore(new InMemoryDataDirectory()));
+        }
+
         private FabricPeer start(
                 LocalNodeStore store, Duration managerTimeout, boolean isRejoin, RetainedSettings retained)
                 throws IOException {
@@ -405,6 +427,10 @@ public final class FabricPeer implements Closeable {
                         + "; pass a token from 'fabric token create' to the builder");
             }
             UserspaceNode node = UserspaceNode.open(store, helper, ports);
+            if (dataDirectory == null) {
+                // No later start can resume this node, so it leaves after a failed start too.
+                node.leaveOnClose();
+            }
             try {
                 if (!store.hasJoined()) {
                     join(node, joinToken, isRejoin);

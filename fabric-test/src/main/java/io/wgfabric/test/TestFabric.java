@@ -12,6 +12,7 @@ import io.wgfabric.manager.internal.rest.routing.StrictYamlParser;
 import io.wgfabric.peer.FabricPeer;
 import io.wgfabric.peer.internal.netstack.Deadline;
 import io.wgfabric.protocol.internal.codec.Json;
+import io.wgfabric.protocol.internal.storage.AtomicFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -20,14 +21,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 
 /**
  * A real cluster inside this JVM: one manager on loopback, and peers with WireGuard tunnels for IPv4 and IPv6. It needs
@@ -186,12 +185,6 @@ public final class TestFabric implements Closeable {
         } finally {
             manager.stop();
         }
-        if (Files.exists(directory)) {
-            try (Stream<Path> files = Files.walk(directory)) {
-                for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                    Files.delete(file);
-                }
-            }
-        }
+        AtomicFiles.deleteRecursively(directory);
     }
 }

@@ -1,5 +1,9 @@
 package io.wgfabric.test;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.internal.state.Node;
@@ -40,5 +44,12 @@ abstract class ClusterTestBase {
 
     Optional<Node> node(String name) {
         return ((DefaultEmbeddedFabric) fabric.manager()).fabric().view().node(new NodeName(name));
+    }
+
+    static void assertStartFails(String expected, FabricPeer.Builder builder) {
+        long helpers = ProcessHandle.current().children().count();
+        String message = assertThrows(IOException.class, builder::start).toString();
+        assertTrue(message.contains(expected), message);
+        assertEquals(helpers, ProcessHandle.current().children().count());
     }
 }

@@ -21,13 +21,6 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
 final class PeerLifecycleTest extends ClusterTestBase {
-    private static void assertStartFails(String expected, FabricPeer.Builder builder) {
-        long helpers = ProcessHandle.current().children().count();
-        String message = assertThrows(IOException.class, builder::start).toString();
-        assertTrue(message.contains(expected), message);
-        assertEquals(helpers, ProcessHandle.current().children().count());
-    }
-
     @Test
     void failedStartSaysWhyAndKeepsTheToken() throws IOException {
         String token = fabric.token(CreateTokenRequest.builder().build());

@@ -131,7 +131,15 @@ class LocalSubnetsTest {
         // Nothing listens on this port, so using the token would fail as unreachable.
         Bytes pin = Bytes.of(new byte[32]);
         JoinToken claims = new JoinToken(
-                CLUSTER, TokenId.of(1), NodeRole.PEER, now, now.plusSeconds(60), pin, List.of("127.0.0.1:1"), POOLS);
+                CLUSTER,
+                TokenId.of(1),
+                NodeRole.PEER,
+                now,
+                now.plusSeconds(60),
+                pin,
+                List.of("127.0.0.1:1"),
+                POOLS,
+                false);
         String token = new JoinTokenCodec(CLUSTER, pair.getPrivate(), pair.getPublic()).sign(claims);
         JoinClient.JoinOptions options =
                 new JoinClient.JoinOptions(token, NodeRole.PEER, new NodeName("a"), "wgf0", 51820, 51821, null, null);

@@ -95,7 +95,8 @@ final class DefaultTokenIssuer implements TokenIssuer {
                         token.expires(),
                         keyring.pin(),
                         managers,
-                        view.cluster().map(Cluster::pools).orElse(List.of())));
+                        view.cluster().map(Cluster::pools).orElse(List.of()),
+                        token.ephemeral()));
     }
 
     private static CreateToken toCommand(TokenId id, CreateTokenRequest spec) {

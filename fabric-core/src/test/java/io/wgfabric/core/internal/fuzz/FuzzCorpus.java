@@ -80,7 +80,8 @@ record FuzzCorpus(
                 TIME.plus(Duration.ofHours(1)),
                 CaPin.of(ca.certificate()),
                 List.of("m1.example.net:7443", "192.0.2.1:7443"),
-                List.of());
+                List.of(),
+                false);
         String signed = new JoinTokenCodec(CLUSTER, tokenPair.getPrivate(), tokenPair.getPublic()).sign(token);
         var signer = ca.issueNetmapSigner(CLUSTER, 1, netmapPair.getPublic(), TIME);
         NetmapSigner netmaps = new NetmapSigner(netmapPair.getPrivate(), signer, ca.certificate());

@@ -21,7 +21,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -382,7 +381,7 @@ public final class DataDirectory implements AutoCloseable {
         erase();
         Files.deleteIfExists(root.resolve(DirectoryLock.FILE_NAME));
         if (created) {
-            deleteTree(root);
+            AtomicFiles.deleteRecursively(root);
         }
     }
 
@@ -396,18 +395,7 @@ public final class DataDirectory implements AutoCloseable {
             SealingKeyFile.erase(createdKeyFile);
         }
         identityStore().directory().erase();
-        deleteTree(root.resolve(RAFT));
-    }
-
-    private static void deleteTree(Path directory) throws IOException {
-        if (!Files.exists(directory)) {
-            return;
-        }
-        try (Stream<Path> tree = Files.walk(directory)) {
-            for (Path path : tree.sorted(Comparator.reverseOrder()).toList()) {
-                Files.deleteIfExists(path);
-            }
-        }
+        AtomicFiles.deleteRecursively(root.resolve(RAFT));
     }
 
     @Override

@@ -24,6 +24,7 @@ import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.AtomicFiles;
 import io.wgfabric.protocol.internal.storage.DirectoryLock;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
+import io.wgfabric.protocol.internal.storage.InMemoryDataDirectory;
 import io.wgfabric.protocol.internal.system.WireGuardPorts;
 import io.wgfabric.protocol.internal.wire.CallerResponse;
 import io.wgfabric.protocol.internal.wire.JoinResponse;
@@ -116,6 +117,7 @@ public final class UserspaceNode implements Closeable {
         } catch (IOException | RuntimeException e) {
             reservations.close();
             lock.close();
+            discardIfInMemory(store);
             throw e;
         }
     }
@@ -287,6 +289,14 @@ public final class UserspaceNode implements Closeable {
             }
         } catch (ControlPlaneException e) {
             LOGGER.log(Level.WARNING, "Failed to deregister this ephemeral node: {0}", e.getMessage());
+        } finally {
+            discardIfInMemory(store);
+        }
+    }
+
+    private static void discardIfInMemory(LocalNodeStore store) throws IOException {
+        if (store.files() instanceof InMemoryDataDirectory files) {
+            files.discard();
         }
     }
 }

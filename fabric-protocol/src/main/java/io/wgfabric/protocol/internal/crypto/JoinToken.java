@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param managers the {@code HOST:PORT} of each REST API; empty if the embedding application admits nodes itself
  * @param pools the address pools when the token was issued, so that a host can check compatibility before it joins; may
  *     be empty
+ * @param ephemeral whether its nodes are ephemeral, so that a node that cannot store its identity can check first
  */
 public record JoinToken(
         ClusterId cluster,
@@ -36,13 +37,15 @@ public record JoinToken(
         Instant expires,
         Bytes pin,
         List<String> managers,
-        List<Prefix> pools) {
+        List<Prefix> pools,
+        boolean ephemeral) {
     static final String TYPE = "wgfabric-join+jwt";
     static final String AUDIENCE = "wgfabric-join";
     static final String ROLE = "role";
     static final String PIN = "pin";
     static final String MANAGERS = "managers";
     static final String POOLS = "pools";
+    static final String EPHEMERAL = "ephemeral";
 
     /** The maximum token length, in characters. */
     public static final int MAX_LENGTH = 4096;
@@ -130,7 +133,8 @@ public record JoinToken(
                 instant(expires),
                 pinBytes,
                 managers,
-                pools.stream().map(Prefix::parse).toList());
+                pools.stream().map(Prefix::parse).toList(),
+                Boolean.TRUE.equals(claims.getClaimValue(EPHEMERAL, Boolean.class)));
     }
 
     private static Instant instant(NumericDate date) {
@@ -154,6 +158,9 @@ public record JoinToken(
         if (!pools.isEmpty()) {
             claims.setStringListClaim(
                     POOLS, pools.stream().map(Prefix::toString).toList());
+        }
+        if (ephemeral) {
+            claims.setClaim(EPHEMERAL, true);
         }
         return claims;
     }

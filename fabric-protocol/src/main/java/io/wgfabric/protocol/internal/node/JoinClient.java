@@ -27,6 +27,7 @@ import io.wgfabric.protocol.internal.netmap.NetmapVerifier;
 import io.wgfabric.protocol.internal.netmap.SignedNetmap;
 import io.wgfabric.protocol.internal.netmap.VerifiedNetmap;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
+import io.wgfabric.protocol.internal.storage.InMemoryDataDirectory;
 import io.wgfabric.protocol.internal.system.LogMessageThrottle;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
 import io.wgfabric.protocol.internal.system.UdpPortAvailabilityChecker;
@@ -121,6 +122,11 @@ public final class JoinClient {
             throws IOException {
         requireUnusedDirectory(store, options.role());
         JoinToken token = parseToken(options);
+        if (store.files() instanceof InMemoryDataDirectory && !token.ephemeral()) {
+            // The node would stay a member after its keys are gone, and keep its name and addresses.
+            throw new IOException("a peer without a data directory needs an ephemeral token; create one with"
+                    + " 'fabric token create --role peer --ephemeral', or set a data directory");
+        }
         ProxySettings proxies = ProxySettings.forRole(options.role());
         if (options.interfaceName() != null) {
             if (options.advertise() != null) {

@@ -6,13 +6,8 @@ import io.wgfabric.protocol.internal.netmap.VerifiedNetmap;
 import io.wgfabric.protocol.internal.storage.NodeDataDirectory;
 import io.wgfabric.protocol.internal.storage.NodeDataFileName;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
-import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
@@ -61,8 +56,7 @@ public final class NetmapCacheFile {
 
     public Optional<Instant> modifiedAt() throws IOException {
         try {
-            return Optional.of(Files.getLastModifiedTime(directory.resolve(NodeDataFileName.NETMAP))
-                    .toInstant());
+            return Optional.of(directory.modifiedAt(NodeDataFileName.NETMAP));
         } catch (NoSuchFileException e) {
             return Optional.empty();
         }
@@ -106,20 +100,9 @@ public final class NetmapCacheFile {
         if (validLength == 0) {
             throw new IOException("cannot save an incremental netmap update: no full netmap is stored on disk yet");
         }
-        ByteBuffer bytes = ByteBuffer.wrap((line + "\n").getBytes(StandardCharsets.UTF_8));
-        try (FileChannel file = FileChannel.open(
-                directory.resolve(NodeDataFileName.NETMAP), StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS)) {
-            file.truncate(validLength);
-            file.position(validLength);
-            while (bytes.hasRemaining()) {
-                file.write(bytes);
-            }
-            file.force(true);
-        } catch (IOException e) {
-            throw new IOException(
-                    "cannot write " + directory.resolve(NodeDataFileName.NETMAP) + ": " + e.getMessage(), e);
-        }
-        validLength += bytes.limit();
+        byte[] bytes = (line + "\n").getBytes(StandardCharsets.UTF_8);
+        directory.replaceTail(NodeDataFileName.NETMAP, validLength, bytes);
+        validLength += bytes.length;
         deltaCount++;
     }
 

@@ -4,16 +4,21 @@ import io.wgfabric.protocol.internal.codec.Json;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import tools.jackson.core.JacksonException;
 
 /** The directory that holds a node's files. Only its owner can read it, and each write is atomic. */
-public record NodeDataDirectory(Path path, SecretFileCipher cipher) {
+public sealed class NodeDataDirectory permits InMemoryDataDirectory {
     private static final Logger LOGGER = System.getLogger(NodeDataDirectory.class.getName());
 
     private static final List<NodeDataFileName> SECRET_FILES = List.of(
@@ -22,8 +27,20 @@ public record NodeDataDirectory(Path path, SecretFileCipher cipher) {
             NodeDataFileName.GATEWAY_KEYS,
             NodeDataFileName.TLS_KEY);
 
+    private final Path path;
+    private final SecretFileCipher cipher;
+
     public NodeDataDirectory(Path path) {
         this(path, SecretFileCipher.withoutKey(path));
+    }
+
+    public NodeDataDirectory(Path path, SecretFileCipher cipher) {
+        this.path = path;
+        this.cipher = cipher;
+    }
+
+    public Path path() {
+        return path;
     }
 
     public void create() throws IOException {
@@ -36,6 +53,10 @@ public record NodeDataDirectory(Path path, SecretFileCipher cipher) {
 
     public boolean exists(NodeDataFileName file) {
         return Files.exists(resolve(file));
+    }
+
+    public Instant modifiedAt(NodeDataFileName file) throws IOException {
+        return Files.getLastModifiedTime(resolve(file)).toInstant();
     }
 
     /** Returns the files that contain private or pre-shared keys. Some of them may not exist. */
@@ -77,6 +98,21 @@ public record NodeDataDirectory(Path path, SecretFileCipher cipher) {
 
     public void write(NodeDataFileName file, Object value) throws IOException {
         writeBytes(file, Json.write(value));
+    }
+
+    /** Replaces the content of a file without secrets from an offset on. Unlike the other writes, it is not atomic. */
+    public void replaceTail(NodeDataFileName file, long offset, byte[] tail) throws IOException {
+        ByteBuffer bytes = ByteBuffer.wrap(tail);
+        try (var channel = FileChannel.open(resolve(file), StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS)) {
+            channel.truncate(offset);
+            channel.position(offset);
+            while (bytes.hasRemaining()) {
+                channel.write(bytes);
+            }
+            channel.force(true);
+        } catch (IOException e) {
+            throw new IOException("cannot write " + resolve(file) + ": " + e.getMessage(), e);
+        }
     }
 
     public void delete(NodeDataFileName file) throws IOException {

@@ -39,7 +39,8 @@ class JoinTokenCodecTest {
             NOW.plusSeconds(60),
             Bytes.of(new byte[32]),
             List.of("192.0.2.1:7443", "[2001:db8::1]:7443"),
-            List.of(Prefix.parse("10.80.0.0/16"), Prefix.parse("fd00:80::/64")));
+            List.of(Prefix.parse("10.80.0.0/16"), Prefix.parse("fd00:80::/64")),
+            false);
 
     private void assertRejected(Reason reason, String text) {
         var invalid = assertInstanceOf(JoinTokenCodec.Verification.Invalid.class, tokens.verify(text), text);
@@ -77,7 +78,8 @@ class JoinTokenCodecTest {
                 token.expires(),
                 token.pin(),
                 token.managers(),
-                List.of());
+                List.of(),
+                false);
         assertRejected(Reason.TOKEN_WRONG_CLUSTER, foreign.sign(foreignToken));
     }
 
@@ -222,7 +224,8 @@ class JoinTokenCodecTest {
                 start.plusSeconds(1),
                 token.pin(),
                 token.managers(),
-                List.of());
+                List.of(),
+                false);
         assertInstanceOf(JoinTokenCodec.Verification.Valid.class, tokens.verify(tokens.sign(expired)));
     }
 }

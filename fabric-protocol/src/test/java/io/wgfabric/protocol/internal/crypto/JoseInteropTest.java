@@ -110,7 +110,8 @@ class JoseInteropTest {
                         Instant.now().plus(lifetime),
                         Bytes.of(new byte[32]),
                         List.of("m1.example.net:7443"),
-                        List.of()));
+                        List.of(),
+                        false));
     }
 
     private Map<String, String> tokens() {
