@@ -12,6 +12,7 @@ import io.wgfabric.peer.internal.node.UserspaceNode;
 import io.wgfabric.peer.internal.node.UserspaceSettings;
 import io.wgfabric.peer.internal.proxy.OverlayProxySelector;
 import io.wgfabric.peer.internal.proxy.OverlaySocketProvider;
+import io.wgfabric.peer.internal.proxy.PrivateProxies;
 import io.wgfabric.peer.internal.proxy.ProxyServer;
 import io.wgfabric.peer.internal.proxy.SocketProvider;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
@@ -70,6 +71,7 @@ public final class FabricPeer implements Closeable {
     private final UserspaceNode node;
     private final SocketFactory socketFactory;
     private final ServerSocketFactory serverSocketFactory;
+    private final PrivateProxies proxies;
     private final OverlayProxySelector proxySelector;
     private final ProxyServer exposedPorts = new ProxyServer();
 
@@ -77,7 +79,8 @@ public final class FabricPeer implements Closeable {
         this.node = node;
         socketFactory = new FabricSocketFactory(node.sockets(), null);
         serverSocketFactory = new FabricServerSocketFactory(node.sockets());
-        proxySelector = new OverlayProxySelector(node);
+        proxies = new PrivateProxies(node);
+        proxySelector = new OverlayProxySelector(proxies);
     }
 
     /**
@@ -282,13 +285,44 @@ public final class FabricPeer implements Closeable {
     }
 
     /**
+     * Forwards a free loopback port to a TCP port on the overlay, for a client that opens its own sockets. The port
+     * refuses other processes, and is closed with this peer. Each connection takes two threads.
+     *
+     * @param host as for {@link #connect}; resolved for each connection. If it is unreachable, the client sees a reset,
+     *     and the reason is logged.
+     */
+    public LocalForward forward(String host, int port) throws IOException {
+        return forward(PrivateProxies.FREE_PORT, host, port);
+    }
+
+    /**
+     * Like {@link #forward(String, int)}, but from a given loopback address and port.
+     *
+     * @throws java.net.BindException if the address is unresolved, not a loopback address, or in use
+     */
+    public LocalForward forward(InetSocketAddress local, String host, int port) throws IOException {
+        return new LocalForward(proxies.startForward(local, InetSocketAddress.createUnresolved(host, port)));
+    }
+
+    /**
+     * Starts a SOCKS5 proxy (RFC 1928) for TCP connections to the overlay. It resolves names as {@link #connect} does,
+     * refuses other processes, and is closed with this peer. Each connection takes two threads.
+     *
+     * <p>It also requires a password (RFC 1929), so that code in this process that connects to addresses from untrusted
+     * input cannot be tricked into using it.
+     */
+    public SocksProxy openSocksProxy() throws IOException {
+        return new SocksProxy(proxies);
+    }
+
+    /**
      * Closes all sockets, waits up to 2 s for their data to be delivered, and stops the helper. The node stays a member,
      * unless it has joined with an ephemeral token or a JWT. Idempotent.
      */
     @Override
     public void close() throws IOException {
         RUNNING.remove(this);
-        proxySelector.close();
+        proxies.close();
         exposedPorts.close();
         node.close();
     }

@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.net.DatagramSocket;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -46,19 +45,19 @@ public final class ProxyServer implements Closeable {
     }
 
     public InetSocketAddress bindSocks(InetSocketAddress local, SocketProvider overlay) throws IOException {
-        return bind(SocketProvider.HOST, local, new SocksHandler(overlay));
+        return bind(SocketProvider.HOST, local, new SocksHandler(overlay, null));
     }
 
     public InetSocketAddress bindHttp(InetSocketAddress local, SocketProvider overlay) throws IOException {
         return bind(SocketProvider.HOST, local, HttpProxyHandler.forAnyClient(overlay));
     }
 
-    /** Binds an HTTP proxy on a loopback port that serves only this process. */
-    synchronized InetSocketAddress bindPrivateHttp(SocketProvider overlay, OwnClientAcceptor.ClientLister lister)
+    /** Binds a port of the host that serves only this process. */
+    synchronized InetSocketAddress bindPrivate(
+            InetSocketAddress local, OwnClientAcceptor.ClientLister lister, ProxySession.Handler handler)
             throws IOException {
-        ServerSocket listener = listen(SocketProvider.HOST, new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+        ServerSocket listener = listen(SocketProvider.HOST, local);
         var acceptor = new OwnClientAcceptor(listener, /* batchWaitMillis= */ 1, lister);
-        var handler = HttpProxyHandler.forThisProcess(overlay);
         return addLoop(listener, () -> acceptor.acceptBatch(socket -> serve(SocketProvider.HOST, socket, handler)));
     }
 
@@ -66,7 +65,11 @@ public final class ProxyServer implements Closeable {
     public InetSocketAddress bindTcpForward(
             SocketProvider from, InetSocketAddress local, SocketProvider to, InetSocketAddress target)
             throws IOException {
-        return bind(from, local, session -> {
+        return bind(from, local, forwardTo(to, target));
+    }
+
+    ProxySession.Handler forwardTo(SocketProvider to, InetSocketAddress target) {
+        return session -> {
             Connection server;
             try {
                 server = session.connect(to, target);
@@ -76,7 +79,7 @@ public final class ProxyServer implements Closeable {
                 throw e;
             }
             session.relay(server);
-        });
+        };
     }
 
     /** @param target resolved anew for each sender */
@@ -182,7 +185,7 @@ public final class ProxyServer implements Closeable {
         return closed;
     }
 
-    void requireOpen() throws SocketException {
+    private void requireOpen() throws SocketException {
         if (isClosed()) {
             throw new SocketException("The peer is closed");
         }

@@ -2,6 +2,7 @@ package io.wgfabric.peer.internal.proxy;
 
 import io.netty.handler.codec.socksx.v5.DefaultSocks5CommandResponse;
 import io.netty.handler.codec.socksx.v5.DefaultSocks5InitialResponse;
+import io.netty.handler.codec.socksx.v5.DefaultSocks5PasswordAuthResponse;
 import io.netty.handler.codec.socksx.v5.Socks5AddressType;
 import io.netty.handler.codec.socksx.v5.Socks5AuthMethod;
 import io.netty.handler.codec.socksx.v5.Socks5CommandRequest;
@@ -11,6 +12,9 @@ import io.netty.handler.codec.socksx.v5.Socks5CommandType;
 import io.netty.handler.codec.socksx.v5.Socks5InitialRequest;
 import io.netty.handler.codec.socksx.v5.Socks5InitialRequestDecoder;
 import io.netty.handler.codec.socksx.v5.Socks5Message;
+import io.netty.handler.codec.socksx.v5.Socks5PasswordAuthRequest;
+import io.netty.handler.codec.socksx.v5.Socks5PasswordAuthRequestDecoder;
+import io.netty.handler.codec.socksx.v5.Socks5PasswordAuthStatus;
 import io.netty.handler.codec.socksx.v5.Socks5ServerEncoder;
 import io.netty.util.NetUtil;
 import java.io.IOException;
@@ -20,33 +24,56 @@ import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NoRouteToHostException;
+import org.jspecify.annotations.Nullable;
 
-/** Serves the commands CONNECT and UDP ASSOCIATE of SOCKS5 (RFC 1928), without authentication. */
+/** Serves the commands CONNECT and UDP ASSOCIATE of SOCKS5 (RFC 1928). */
 final class SocksHandler implements ProxySession.Handler {
     private final SocketProvider overlay;
+    private final @Nullable SocksCredential credential;
 
-    SocksHandler(SocketProvider overlay) {
+    /**
+     * @param credential what a client must present, or null to serve any client. It disables UDP ASSOCIATE, because
+     *     datagrams carry no credential.
+     */
+    SocksHandler(SocketProvider overlay, @Nullable SocksCredential credential) {
         this.overlay = overlay;
+        this.credential = credential;
     }
 
     @Override
     public void serve(ProxySession session) throws IOException {
         Connection client = session.client();
-        var greeting = MessageCodec.readOne(client, new Socks5InitialRequestDecoder(), Socks5InitialRequest.class);
-        if (!greeting.authMethods().contains(Socks5AuthMethod.NO_AUTH)) {
-            send(client, new DefaultSocks5InitialResponse(Socks5AuthMethod.UNACCEPTED));
+        if (!authenticate(client)) {
             client.shutdownAndDrain();
             return;
         }
-        send(client, new DefaultSocks5InitialResponse(Socks5AuthMethod.NO_AUTH));
         var request = MessageCodec.readOne(client, new Socks5CommandRequestDecoder(), Socks5CommandRequest.class);
         if (request.type().equals(Socks5CommandType.CONNECT)) {
             connect(session, InetSocketAddress.createUnresolved(request.dstAddr(), request.dstPort()));
-        } else if (request.type().equals(Socks5CommandType.UDP_ASSOCIATE)) {
+        } else if (request.type().equals(Socks5CommandType.UDP_ASSOCIATE) && credential == null) {
             associate(session, request.dstPort());
         } else {
             reject(client, Socks5CommandStatus.COMMAND_UNSUPPORTED);
         }
+    }
+
+    private boolean authenticate(Connection client) throws IOException {
+        var greeting = MessageCodec.readOne(client, new Socks5InitialRequestDecoder(), Socks5InitialRequest.class);
+        Socks5AuthMethod method = credential == null ? Socks5AuthMethod.NO_AUTH : Socks5AuthMethod.PASSWORD;
+        if (!greeting.authMethods().contains(method)) {
+            send(client, new DefaultSocks5InitialResponse(Socks5AuthMethod.UNACCEPTED));
+            return false;
+        }
+        send(client, new DefaultSocks5InitialResponse(method));
+        if (credential == null) {
+            return true;
+        }
+        var login =
+                MessageCodec.readOne(client, new Socks5PasswordAuthRequestDecoder(), Socks5PasswordAuthRequest.class);
+        boolean valid = credential.matches(login.username(), login.password());
+        var status = valid ? Socks5PasswordAuthStatus.SUCCESS : Socks5PasswordAuthStatus.FAILURE;
+        send(client, new DefaultSocks5PasswordAuthResponse(status));
+        return valid;
     }
 
     private void connect(ProxySession session, InetSocketAddress destination) throws IOException {

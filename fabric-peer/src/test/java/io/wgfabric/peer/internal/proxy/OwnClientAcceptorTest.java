@@ -55,9 +55,12 @@ final class OwnClientAcceptorTest extends ProxyTestBase {
 
     @Test
     void refusesClientsIfListingFails() throws IOException {
-        var proxy = server.bindPrivateHttp(OVERLAY, unused -> {
-            throw new IOException("no listing");
-        });
+        var proxy = server.bindPrivate(
+                ANY_PORT,
+                unused -> {
+                    throw new IOException("no listing");
+                },
+                session -> {});
         assertThrows(SocketException.class, () -> readAll(connect(proxy)));
     }
 }

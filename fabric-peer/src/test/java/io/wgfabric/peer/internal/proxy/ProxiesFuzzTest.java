@@ -39,6 +39,7 @@ final class ProxiesFuzzTest extends FuzzTestBase {
                         "S\5\1\0\5\1\0\4" + "\1".repeat(16) + "\0Pdata",
                         "U\0\0\0\1\12\0\0\1\0Pdata",
                         "U\0\0\0\3\1a\0Pdata",
+                        "A\5\1\2\1\4user\6secret\5\1\0\3\1a\0Pdata",
                         "HGET http://a/ HTTP/1.1|A: " + "b".repeat(ProxyLimits.SMALL_BUFFER_BYTES) + "||",
                         "HCONNECT [fd00::1]:443 HTTP/1.1||data",
                         "HGET http://a/?b HTTP/1.0|Proxy-Authorization: c||" + SEPARATOR + "HTTP/1.0 200 OK||body",
@@ -59,14 +60,17 @@ final class ProxiesFuzzTest extends FuzzTestBase {
         List<String> parts = parts(input.substring(1));
         var network = new FakeNetwork(parts.get(0), parts.get(parts.size() - 1));
         switch (input.charAt(0)) {
-            case 'S' -> network.serve(new SocksHandler(network));
+            case 'S' -> network.serve(new SocksHandler(network, null));
+            case 'A' -> network.serve(new SocksHandler(network, new SocksCredential("user", "secret")));
             case 'U' -> network.forwardDatagram();
             case 'P' -> network.serve(HttpProxyHandler.forThisProcess(network));
             default -> network.serve(HttpProxyHandler.forAnyClient(network));
         }
         String forwarded = text(network.toServers.toByteArray());
         assertTrue(forwarded.length() <= 4 * input.length(), "amplified the request");
-        if (input.startsWith("S") || input.startsWith("U")) {
+        if (input.startsWith("A")) {
+            assertTrue(forwarded.isEmpty() || input.contains("\4user\6secret"), "served a client without the password");
+        } else if (input.startsWith("S") || input.startsWith("U")) {
             assertTrue(parts.get(0).endsWith(forwarded), "changed the payload");
         } else if (!input.contains("CONNECT")) {
             String head = forwarded.split("\r\n\r\n", 2)[0].toLowerCase(Locale.ROOT);

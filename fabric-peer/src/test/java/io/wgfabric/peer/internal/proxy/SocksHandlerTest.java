@@ -51,6 +51,26 @@ final class SocksHandlerTest extends ProxyTestBase {
         assertEquals("05ff", read(client, 3));
     }
 
+    @ParameterizedTest(name = "{0}")
+    @CsvSource({
+        "no password method,   050100,                                        05ff",
+        "wrong password,       050102 01 0175 027078 050100 030161 0001,      0502 01ff",
+        "partial password,     050102 01 0175 0170 050100 030161 0001,        0502 01ff",
+        "empty password,       050102 01 0175 00 050100 030161 0001,          0502 01ff",
+        "wrong username,       050102 01 0176 027077 050100 030161 0001,      0502 01ff",
+        "second attempt,       050102 01 0175 00 01 0175 027077,              0502 01ff",
+        "UDP,                  050102 01 0175 027077 050300 030161 0001,      0502 0100 05070001000000000000",
+        "TCP to a closed port, 05020002 01 0175 027077 050100 030161 0001,    0502 0100 05050001000000000000"
+    })
+    void servesOnlyTcpAndOnlyWithItsCredential(String description, String sent, String expected) throws IOException {
+        Socket client = register(new Socket(LOOPBACK, port));
+        client.getOutputStream().write(HEX.parseHex(sent.replace(" ", "")));
+        client.shutdownOutput();
+        new SocksHandler(OVERLAY, new SocksCredential("u", "pw")).serve(register(new ProxySession(accept())));
+        assertEquals(
+                expected.replace(" ", ""), HEX.formatHex(client.getInputStream().readAllBytes()), description);
+    }
+
     @Test
     void relaysOnlyValidDatagramsOfItsClient() throws IOException {
         var echo = register(new DatagramSocket(ANY_PORT));

@@ -5,13 +5,19 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.peer.FabricPeer;
+import io.wgfabric.peer.LocalForward;
+import io.wgfabric.peer.SocksProxy;
 import java.io.BufferedReader;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
+import java.net.BindException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.SocketException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -23,6 +29,7 @@ import java.nio.file.Path;
 import java.security.KeyStore;
 import java.security.MessageDigest;
 import java.util.Base64;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -34,6 +41,7 @@ import java.util.stream.IntStream;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -43,11 +51,13 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Uses {@link FabricPeer#proxySelector} with the JDK's HTTP client, through a real tunnel. */
+/** Uses a peer's HTTP proxy, SOCKS5 proxy and local forwards through a real tunnel. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(120)
-final class ProxySelectorTest {
+final class PrivateProxiesTest {
     private static final URI WEB = URI.create("http://web/");
+    private static final String REQUEST = "GET http://web/ HTTP/1.0\r\n\r\n";
+    private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
     private static final String PASSWORD = "changeit";
 
     private final TestFabric fabric = TestFabric.start();
@@ -61,7 +71,7 @@ final class ProxySelectorTest {
         void serve(Socket socket) throws Exception;
     }
 
-    ProxySelectorTest() throws IOException {
+    PrivateProxiesTest() throws IOException {
         serve(web.listen(80), socket -> respond(socket, "web"));
         serve(app.listen(80), socket -> respond(socket, "app"));
     }
@@ -176,13 +186,90 @@ final class ProxySelectorTest {
         assertThrows(UncheckedIOException.class, () -> get(own, WEB.toString()));
     }
 
+    @Test
+    @Tag("peer")
+    void closingAHandleOrThePeerEndsItsConnectionsAndReleasesItsPort() throws Exception {
+        FabricPeer peer = fabric.addPeer("handles");
+        LocalForward first = peer.forward("web", 80);
+        LocalForward second = peer.forward("web", 80);
+        SocksProxy socks = peer.openSocksProxy();
+        try (Socket toFirst = new Socket(first.host(), first.port());
+                Socket toSecond = new Socket(second.host(), second.port())) {
+            assertServed(toFirst, REQUEST);
+            first.close();
+            socks.close();
+            assertThrows(SocketException.class, toFirst.getInputStream()::readAllBytes);
+            awaitReleased(first.port());
+            awaitReleased(socks.port());
+            assertServed(toSecond, REQUEST);
+            peer.close();
+            assertThrows(SocketException.class, toSecond.getInputStream()::readAllBytes);
+            awaitReleased(second.port());
+        }
+        assertThrows(SocketException.class, () -> peer.forward("web", 80));
+        assertThrows(SocketException.class, peer::openSocksProxy);
+    }
+
+    private static void awaitReleased(int port) {
+        Awaitility.await()
+                .ignoreException(BindException.class)
+                .untilAsserted(() -> new ServerSocket(port, 1, LOOPBACK).close());
+    }
+
+    @Test
+    @Tag("peer")
+    void forwardsOnlyFromLoopbackAndOnlyToTheOverlay() throws Exception {
+        for (var local : List.of(new InetSocketAddress(0), InetSocketAddress.createUnresolved("web", 0))) {
+            assertThrows(BindException.class, () -> app.forward(local, "web", 80));
+        }
+        try (LocalForward toWeb = app.forward("web", 80);
+                LocalForward toHost = app.forward(toWeb.host(), toWeb.port())) {
+            assertThrows(IOException.class, () -> assertServed(toHost.port(), REQUEST));
+        }
+    }
+
     private void assertRefused(String wrapper) throws Exception {
-        int port = ((InetSocketAddress) app.proxySelector().select(WEB).get(0).address()).getPort();
-        String script = "exec 3<>/dev/tcp/127.0.0.1/" + port
-                + " && env printf 'GET http://web/ HTTP/1.0\\r\\n\\r\\n' >&3 && cat <&3";
-        String output = run("sh", "-c", "LC_ALL=C " + wrapper + " bash -c \"$0\"", script);
-        assertTrue(output.contains("Connection reset") && !output.contains("200 OK"), output);
-        assertEquals("web", get(client, WEB.toString()));
+        assertOnlyThisProcessIsServed(
+                wrapper,
+                ((InetSocketAddress) app.proxySelector().select(WEB).get(0).address()).getPort(),
+                REQUEST);
+        try (LocalForward forward = app.forward("web", 80);
+                SocksProxy socks = app.openSocksProxy()) {
+            assertOnlyThisProcessIsServed(wrapper, forward.port(), REQUEST);
+            String login = "\5\1\2\1" + withLength(socks.username()) + withLength(socks.password());
+            assertOnlyThisProcessIsServed(wrapper, socks.port(), login + "\5\1\0\3\3web\0P" + REQUEST);
+        }
+    }
+
+    private static String withLength(String text) {
+        return (char) text.length() + text;
+    }
+
+    /** The other process sends the same bytes, including any password, while this one has a connection open. */
+    private static void assertOnlyThisProcessIsServed(String wrapper, int port, String request) throws IOException {
+        try (Socket own = new Socket(LOOPBACK, port)) {
+            String escaped = HexFormat.of().withPrefix("\\x").formatHex(request.getBytes(StandardCharsets.ISO_8859_1));
+            String script =
+                    "exec 3<>/dev/tcp/127.0.0.1/" + port + " && env printf '" + escaped + "' >&3 && head -n 1 <&3";
+            String output = run("sh", "-c", "LC_ALL=C " + wrapper + " bash -c \"$0\"", script);
+            assertTrue(output.contains("Connection reset") && !output.contains("200 OK"), output);
+            assertServed(own, request);
+        }
+    }
+
+    private static void assertServed(int port, String request) throws IOException {
+        try (Socket socket = new Socket(LOOPBACK, port)) {
+            assertServed(socket, request);
+        }
+    }
+
+    private static void assertServed(Socket socket, String request) throws IOException {
+        write(socket, request);
+        var response = new StringBuilder();
+        var in = new DataInputStream(socket.getInputStream());
+        while (!response.toString().endsWith("\r\n\r\nweb")) {
+            response.append((char) in.readUnsignedByte());
+        }
     }
 
     private static String run(String... command) throws IOException {
