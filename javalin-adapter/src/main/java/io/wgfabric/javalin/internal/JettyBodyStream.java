@@ -25,11 +25,42 @@ final class JettyBodyStream implements RestRequest.BodyStream {
         return result;
     }
 
+    /** Reads the whole body. Fails with an {@link IllegalStateException} if it exceeds the limit. */
+    CompletableFuture<byte[]> readFully(int maxBytes) {
+        CompletableFuture<byte[]> result = new CompletableFuture<>();
+        collect(new ByteArrayOutputStream(), maxBytes, result);
+        return result;
+    }
+
+    private void collect(ByteArrayOutputStream body, int maxBytes, CompletableFuture<byte[]> result) {
+        try {
+            while (!result.isDone()) {
+                byte[] bytes = readAvailable();
+                if (bytes == null) {
+                    demand(() -> collect(body, maxBytes, result));
+                    return;
+                } else if (bytes.length == 0) {
+                    result.complete(body.toByteArray());
+                } else if (body.size() + bytes.length > maxBytes) {
+                    result.completeExceptionally(new IllegalStateException("the request body is too large"));
+                } else {
+                    body.writeBytes(bytes);
+                }
+            }
+        } catch (IOException | RuntimeException e) {
+            result.completeExceptionally(e);
+        }
+    }
+
+    private void demand(Runnable onAvailable) {
+        source.demand(Invocable.from(Invocable.InvocationType.NON_BLOCKING, onAvailable));
+    }
+
     private void readInto(CompletableFuture<byte[]> result) {
         try {
             byte[] bytes = readAvailable();
             if (bytes == null) {
-                source.demand(Invocable.from(Invocable.InvocationType.NON_BLOCKING, () -> readInto(result)));
+                demand(() -> readInto(result));
             } else {
                 result.complete(bytes);
             }

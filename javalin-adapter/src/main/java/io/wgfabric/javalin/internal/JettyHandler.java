@@ -23,13 +23,11 @@ import org.eclipse.jetty.http2.HTTP2Session;
 import org.eclipse.jetty.http2.HTTP2Stream;
 import org.eclipse.jetty.http2.frames.DataFrame;
 import org.eclipse.jetty.http2.frames.PingFrame;
-import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.io.EndPoint.SslSessionData;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
-import org.eclipse.jetty.util.Promise;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -87,18 +85,7 @@ final class JettyHandler extends Handler.Wrapper {
             reject(exchange, 503);
             return;
         }
-        CompletableFuture<byte[]> body = new CompletableFuture<>();
-        // Copy the body: another request would overwrite a pooled buffer from asByteBufferAsync.
-        Content.Source.asByteArrayAsync(
-                exchange.in(),
-                RequestHandler.MAX_BODY_BYTES,
-                Promise.Invocable.from(InvocationType.NON_BLOCKING, (bytes, failure) -> {
-                    if (failure == null) {
-                        body.complete(bytes);
-                    } else {
-                        body.completeExceptionally(failure);
-                    }
-                }));
+        CompletableFuture<byte[]> body = new JettyBodyStream(exchange.in()).readFully(RequestHandler.MAX_BODY_BYTES);
         Thread reader = Thread.currentThread();
         var unused = body.orTimeout(bodyTimeout.toMillis(), TimeUnit.MILLISECONDS)
                 .whenComplete((bytes, failure) -> {

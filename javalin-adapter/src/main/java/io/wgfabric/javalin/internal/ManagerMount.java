@@ -23,6 +23,6 @@ public final class ManagerMount {
         ConnectionLimitEnforcer guard = new ConnectionLimitEnforcer(api, limits, manager.handler(), () -> {});
         state.jetty.modifyServer(server -> server.insertHandler(guard));
         state.jetty.addConnector((server, http) ->
-                RestServer.connector(server, http, manager.tls().context(), manager.address(), guard));
+                JettyServerFactory.connector(server, http, manager.tls().context(), manager.address(), guard));
     }
 }
