@@ -18,7 +18,7 @@ open module io.wgfabric.manager {
     requires micrometer.registry.prometheus;
     requires oauth2.oidc.sdk;
     requires org.jgroups.raft;
-    requires tools.jackson.dataformat.yaml;
+    requires org.snakeyaml.engine;
     requires static jakarta.servlet;
     // For Micrometer and json-smart, which are automatic modules and cannot require them.
     requires jdk.management;

@@ -1,16 +1,36 @@
 package io.wgfabric.manager.internal.rest.routing;
 
 import io.wgfabric.protocol.internal.codec.Json;
-import java.util.stream.Collectors;
+import java.io.ByteArrayInputStream;
+import java.util.Iterator;
+import java.util.regex.Pattern;
+import org.snakeyaml.engine.v2.api.LoadSettings;
+import org.snakeyaml.engine.v2.api.YamlUnicodeReader;
+import org.snakeyaml.engine.v2.events.Event;
+import org.snakeyaml.engine.v2.events.ScalarEvent;
+import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
+import org.snakeyaml.engine.v2.exceptions.ParserException;
+import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
+import org.snakeyaml.engine.v2.parser.ParserImpl;
+import org.snakeyaml.engine.v2.scanner.StreamReader;
 import tools.jackson.core.JacksonException;
-import tools.jackson.core.StreamReadFeature;
-import tools.jackson.core.exc.StreamReadException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.NullNode;
 import tools.jackson.databind.node.ObjectNode;
-import tools.jackson.dataformat.yaml.YAMLMapper;
-import tools.jackson.dataformat.yaml.YAMLParser;
+import tools.jackson.databind.node.StringNode;
 
-/** Parses YAML for both the REST API and the CLI, so that they accept the same documents. Thread-safe. */
+/**
+ * Parses YAML for both the REST API and the CLI, so that they accept the same documents. It avoids Jackson's YAML
+ * module, whose presence on the class path makes a Spring application read and write YAML. Thread-safe.
+ */
 public final class StrictYamlParser {
+    private static final int MAX_DEPTH = 32;
+
+    /** The unquoted scalars that are not strings (YAML 1.2 section 10.2.2). */
+    private static final Pattern JSON_LITERAL =
+            Pattern.compile("null|true|false|-?(0|[1-9][0-9]*)(\\.[0-9]+)?([eE][-+]?[0-9]+)?");
+
     private StrictYamlParser() {}
 
     /**
@@ -23,38 +43,89 @@ public final class StrictYamlParser {
      */
     public static ObjectNode parse(byte[] text, String source, String exampleKey) {
         try {
-            YAMLMapper mapper = YAMLMapper.builder()
-                    .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
-                    .build();
-            if (!(mapper.readTree(text) instanceof ObjectNode mapping)) {
+            if (!(readDocument(text) instanceof ObjectNode mapping)) {
                 throw new IllegalArgumentException(
                         "the document must be a mapping with keys such as '" + exampleKey + ":'");
             }
-            rejectAliases((YAMLParser) mapper.createParser(text));
-            Json.requireValues(mapper.treeAsTokens(mapping));
+            Json.requireValues(Json.mapper().treeAsTokens(mapping));
             return mapping;
-        } catch (IllegalArgumentException e) {
+        } catch (MarkedYamlEngineException e) {
+            // The exception's own message quotes the document, which may contain a secret.
+            String line = e.getProblemMark()
+                    .map(mark -> ", line " + (mark.getLine() + 1))
+                    .orElse("");
+            String context = e.getContext() == null || e.getContext().isEmpty() ? "" : e.getContext() + ": ";
+            throw new IllegalArgumentException(source + line + ": " + context + e.getProblem(), e);
+        } catch (IllegalArgumentException | YamlEngineException | JacksonException e) {
             throw new IllegalArgumentException(source + ": " + e.getMessage(), e);
-        } catch (JacksonException e) {
-            String line =
-                    e.getLocation() == null ? "" : ", line " + e.getLocation().getLineNr();
-            // The indented lines repeat the position and quote the document, which may contain a secret.
-            String reason = e.getOriginalMessage()
-                    .lines()
-                    .filter(part -> !part.isEmpty() && !part.startsWith(" "))
-                    .collect(Collectors.joining(": "));
-            throw new IllegalArgumentException(source + line + ": " + reason, e);
         }
     }
 
-    /** Rejects YAML aliases, for which the parser returns the anchor's name instead of its value. */
-    private static void rejectAliases(YAMLParser input) {
-        try (input) {
-            while (input.nextToken() != null) {
-                if (input.isCurrentAlias()) {
-                    throw new StreamReadException(input, "YAML aliases are not supported; repeat the value");
+    private static JsonNode readDocument(byte[] text) {
+        LoadSettings settings = LoadSettings.builder().build();
+        var reader = new StreamReader(settings, new YamlUnicodeReader(new ByteArrayInputStream(text)));
+        Iterator<Event> events = new ParserImpl(settings, reader);
+        JsonNode document = null;
+        while (events.hasNext()) {
+            if (events.next().getEventId() == Event.ID.DocumentStart) {
+                Event first = events.next();
+                if (document != null) {
+                    throw error(first, "a second YAML document is not supported");
                 }
+                document = readValue(first, events, 1);
             }
         }
+        return document == null ? NullNode.getInstance() : document;
+    }
+
+    private static JsonNode readValue(Event first, Iterator<Event> events, int depth) {
+        if (depth > MAX_DEPTH) {
+            throw error(first, "the nesting depth exceeds " + MAX_DEPTH);
+        }
+        return switch (first.getEventId()) {
+            case Scalar -> readScalar((ScalarEvent) first);
+            case SequenceStart -> readSequence(events, depth);
+            case MappingStart -> readMapping(events, depth);
+            default -> throw error(first, "YAML aliases are not supported; repeat the value");
+        };
+    }
+
+    private static ArrayNode readSequence(Iterator<Event> events, int depth) {
+        ArrayNode sequence = Json.mapper().createArrayNode();
+        for (Event event = events.next(); event.getEventId() != Event.ID.SequenceEnd; event = events.next()) {
+            sequence.add(readValue(event, events, depth + 1));
+        }
+        return sequence;
+    }
+
+    private static ObjectNode readMapping(Iterator<Event> events, int depth) {
+        ObjectNode mapping = Json.mapper().createObjectNode();
+        for (Event event = events.next(); event.getEventId() != Event.ID.MappingEnd; event = events.next()) {
+            if (!(event instanceof ScalarEvent key)) {
+                throw error(event, "a key must be a string");
+            }
+            if (mapping.has(key.getValue())) {
+                throw error(key, "Duplicate key '" + key.getValue() + "'");
+            }
+            mapping.set(key.getValue(), readValue(events.next(), events, depth + 1));
+        }
+        return mapping;
+    }
+
+    private static JsonNode readScalar(ScalarEvent scalar) {
+        String value = scalar.getValue();
+        if (scalar.getTag().isPresent()) {
+            throw error(scalar, "YAML tags are not supported; quote a string that begins with '!'");
+        }
+        if (scalar.isPlain() && (value.isEmpty() || value.equals("~"))) {
+            return NullNode.getInstance();
+        }
+        return scalar.isPlain() && JSON_LITERAL.matcher(value).matches()
+                ? Json.mapper().readTree(value)
+                : StringNode.valueOf(value);
+    }
+
+    private static ParserException error(Event event, String problem) {
+        return new ParserException(problem, event.getStartMark());
     }
 }
