@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"io"
 	"reflect"
 	"strconv"
 	"sync"
@@ -156,6 +157,23 @@ func (s *socketBuffer) shrinkIfIdle(now time.Time) {
 		s.releaseGrowth()
 	} else {
 		s.setSize(int64(s.size), true)
+	}
+}
+
+// copy moves data until the source or the destination fails, in parts that grow with the traffic.
+func (s *socketBuffer) copy(source io.Reader, write func([]byte) error) (readErr, writeErr error) {
+	for part := make([]byte, minReadBytes); ; {
+		size, err := source.Read(part)
+		if err != nil {
+			return err, nil
+		}
+		s.transferred(size)
+		if err := write(part[:size]); err != nil {
+			return nil, err
+		}
+		if size == len(part) && size < s.copyBytes() {
+			part = make([]byte, 2*size)
+		}
 	}
 }
 

@@ -40,6 +40,11 @@ type request struct {
 	Remote   netip.AddrPort
 	Config   *config
 	Sequence int64
+	Unframed bool
+	Drain    struct {
+		Ports         []uint16 // nil for all
+		TimeoutMillis int64
+	}
 }
 
 func main() {
@@ -48,6 +53,9 @@ func main() {
 		log.Fatal("fabric-netstack is started by 'fabric peer join --userspace' and by the fabric-peer library")
 	}
 	directory := os.Args[1]
+	if err := os.Chdir(directory); err != nil {
+		log.Fatal(err)
+	}
 	// Terminals and service managers signal all processes, and the JVM's shutdown hooks may still need the network.
 	signal.Ignore(os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	budgetBytes, err := parseBudget(os.Getenv(budgetVariable))
@@ -68,8 +76,13 @@ func main() {
 	io.Copy(io.Discard, os.Stdin)
 	listener.Close()
 	os.Remove(filepath.Join(directory, "fabric-netstack"))
+	os.Chdir("..") // Windows cannot remove a working directory.
 	os.Remove(directory)
-	n.drain(500 * time.Millisecond)
+	for _, path := range n.config.Load().Servers {
+		os.Remove(path)
+		os.Remove(filepath.Dir(path))
+	}
+	n.drain(nil, 500*time.Millisecond)
 }
 
 func (n *network) serve(listener *net.UnixListener) {
@@ -112,10 +125,10 @@ func (n *network) handle(c client) error {
 	case "clients":
 		return c.respond(clientsOfParent(r.Remote))
 	case "drain":
-		n.drain(2 * time.Second)
+		n.drain(r.Drain.Ports, time.Duration(r.Drain.TimeoutMillis)*time.Millisecond)
 		return c.respond(nil, nil)
 	case "connect":
-		return n.connect(c, r.Remote)
+		return n.connect(c, r.Remote, r.Unframed)
 	case "accept":
 		return n.accept(c, r.Port)
 	case "reset":

@@ -37,7 +37,8 @@ type config struct {
 		MTU         uint32 // 0 for that of the link
 	}
 	SharedPorts []portSharing
-	Listeners   []uint16
+	Listeners   []uint16          // the ports whose connections wait for an accept request
+	Servers     map[uint16]string // the ports whose connections go to a Unix socket
 	Access      access
 }
 
@@ -65,6 +66,7 @@ type network struct {
 	denials    denials
 	budget     *budget
 	fragmenter *fragmenter
+	trimmer    heapTrimmer
 
 	mu         sync.Mutex
 	sequence   int64 // of the current configuration

@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"sync"
+	"syscall"
 	"time"
 
 	"gvisor.dev/gvisor/pkg/tcpip"
@@ -22,6 +23,7 @@ const (
 	// orphanTimeout is how long a connection may stall after the JVM has closed it.
 	orphanTimeout = time.Minute
 	maxOrphanAge  = time.Hour
+	drainInterval = 10 * time.Millisecond
 
 	minReadBytes = 2 << 10
 	maxReadBytes = 64 << 10
@@ -40,6 +42,7 @@ type stream struct {
 func (n *network) newStream(events *waiter.Queue, endpoint tcpip.Endpoint, remote netip.AddrPort, h holder, opened time.Time) *stream {
 	id := endpoint.Info().(*stack.TransportEndpointInfo).ID
 	local := netip.AddrPortFrom(toAddr(id.LocalAddress), id.LocalPort)
+	endpoint.SocketOptions().SetKeepAlive(true)
 	receive, send := n.budget.newBuffers(endpoint, h)
 	return &stream{gonet.NewTCPConn(events, endpoint), endpoint, local, remote, h.flow, opened, receive, send}
 }
@@ -113,9 +116,22 @@ func (n *network) onSYN(request *tcp.ForwarderRequest) {
 		request.Complete(false)
 		return
 	}
-	if isClosed := n.backlogOf(id.LocalPort) == nil; isClosed || !n.budget.connections.acquire(h, 1) {
+	serverPath, isExposed := n.config.Load().Servers[id.LocalPort]
+	if isClosed := !isExposed && n.backlogOf(id.LocalPort) == nil; isClosed || !n.budget.connections.acquire(h, 1) {
 		request.Complete(isClosed)
 		return
+	}
+	var server client
+	if isExposed {
+		// Connect first, so that a caller is refused while the server is down, and can try another one.
+		conn, err := dialServer(serverPath, describe(netip.AddrPortFrom(toAddr(id.LocalAddress), id.LocalPort), remote, opened))
+		if err != nil {
+			n.budget.connections.release(h, 1)
+			request.Complete(!errors.Is(err, syscall.EAGAIN))
+			return
+		}
+		defer conn.Close()
+		server = client{conn}
 	}
 	var events waiter.Queue
 	endpoint, err := request.CreateEndpoint(&events)
@@ -125,10 +141,30 @@ func (n *network) onSYN(request *tcp.ForwarderRequest) {
 		return
 	}
 	s := n.newStream(&events, endpoint, remote, h, opened)
+	if isExposed {
+		n.track(s)
+		s.pipeUnframed(server)
+		n.finish(server, s)
+	} else {
+		n.enqueue(s)
+	}
+}
 
+// track subjects a new connection to the policy, which may have changed during the handshake.
+func (n *network) track(s *stream) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if waiting := n.backlogs[id.LocalPort]; waiting != nil && n.config.Load().permits(s) {
+	n.streams[s] = struct{}{}
+	if !n.config.Load().permits(s) {
+		n.reset(s)
+	}
+}
+
+// enqueue adds a connection to the backlog of its port, unless the configuration has changed during the handshake.
+func (n *network) enqueue(s *stream) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if waiting := n.backlogs[s.local.Port()]; waiting != nil && n.config.Load().permits(s) {
 		n.streams[s] = struct{}{}
 		// This cannot block, because a backlog has room for all connections of the budget.
 		waiting <- s
@@ -148,12 +184,15 @@ func (n *network) accept(c client, port uint16) error {
 	if !isOpen {
 		return net.ErrClosed
 	}
-	n.pipe(c, s)
+	c.respond(describe(s.local, s.remote, s.opened), nil)
+	s.pipe(c)
+	n.finish(c, s)
 	return nil
 }
 
-// connect opens a connection and pipes it.
-func (n *network) connect(c client, remote netip.AddrPort) error {
+// connect opens a connection and pipes it. Unframed data starts after an empty frame from the client, which therefore
+// cannot read any of it along with the response.
+func (n *network) connect(c client, remote netip.AddrPort, unframed bool) error {
 	h, opened := n.config.Load().holderOf(outboundFlow("tcp", remote)), time.Now()
 	if !n.admit(h.flow) {
 		return errors.New("denied by the access policy")
@@ -168,14 +207,14 @@ func (n *network) connect(c client, remote netip.AddrPort) error {
 		return err
 	}
 	s := n.newStream(&events, endpoint, remote, h, opened)
-	n.mu.Lock()
-	n.streams[s] = struct{}{}
-	// The policy may have changed during the handshake.
-	if !n.config.Load().permits(s) {
-		n.reset(s)
+	n.track(s)
+	c.respond(describe(s.local, s.remote, s.opened), nil)
+	if !unframed {
+		s.pipe(c)
+	} else if _, err := c.receive(nil); err == nil {
+		s.pipeUnframed(c)
 	}
-	n.mu.Unlock()
-	n.pipe(c, s)
+	n.finish(c, s)
 	return nil
 }
 
@@ -215,18 +254,18 @@ func (c client) await(event <-chan struct{}) bool {
 	}
 }
 
-// pipe responds with the local and the remote endpoint and the opening time in Unix nanoseconds,
-// then copies data in frames until the client disconnects.
-// An empty frame ends one direction. The helper signals a reset by disconnecting without one, and the client by
-// disconnecting within a frame.
-func (n *network) pipe(c client, s *stream) {
-	s.endpoint.SocketOptions().SetKeepAlive(true)
-	endpoints := appendEndpoint(appendEndpoint(nil, s.local), s.remote)
-	c.respond(binary.BigEndian.AppendUint64(endpoints, uint64(s.opened.UnixNano())), nil)
+// describe encodes the endpoints of a connection, and its opening time in Unix nanoseconds.
+func describe(local, remote netip.AddrPort, opened time.Time) []byte {
+	return binary.BigEndian.AppendUint64(appendEndpoint(appendEndpoint(nil, local), remote), uint64(opened.UnixNano()))
+}
+
+// pipe copies data in frames until the client disconnects. An empty frame ends one direction. The helper signals a reset
+// by disconnecting without one, and the client by disconnecting within a frame.
+func (s *stream) pipe(c client) {
 	received := make(chan struct{})
 	go func() {
 		defer close(received)
-		if s.copyTo(c) != nil {
+		if readErr, _ := s.receive.copy(s, c.send); readErr != io.EOF || c.send(nil) != nil {
 			c.CloseWrite()
 		}
 	}()
@@ -239,6 +278,10 @@ func (n *network) pipe(c client, s *stream) {
 		io.Copy(io.Discard, c)
 		<-received
 	}
+}
+
+// finish closes both sides of a connection, and waits until its memory is free.
+func (n *network) finish(c client, s *stream) {
 	timeout := tcpip.TCPUserTimeoutOption(orphanTimeout)
 	s.endpoint.SetSockOpt(&timeout)
 	s.Close()
@@ -263,25 +306,13 @@ func (s *stream) awaitClosed() {
 	}
 }
 
-func (s *stream) copyTo(c client) error {
-	buffer := make([]byte, minReadBytes)
-	for {
-		size, err := s.Read(buffer)
-		// The stack reports a reset only once, possibly to a writer, and EOF afterwards.
-		if err == io.EOF && tcp.EndpointState(s.endpoint.State()) != tcp.StateError {
-			return c.send(nil)
-		}
-		if err == nil {
-			s.receive.transferred(size)
-			err = c.send(buffer[:size])
-		}
-		if err != nil {
-			return err
-		}
-		if size == len(buffer) && size < s.receive.copyBytes() {
-			buffer = make([]byte, 2*size)
-		}
+// Read returns io.EOF only after a FIN. The stack reports a reset only once, possibly to a writer, and EOF afterwards.
+func (s *stream) Read(buffer []byte) (int, error) {
+	size, err := s.TCPConn.Read(buffer)
+	if err == io.EOF && tcp.EndpointState(s.endpoint.State()) == tcp.StateError {
+		err = syscall.ECONNRESET
 	}
+	return size, err
 }
 
 // copyFrom reads each frame in parts, so that a stalled connection holds little more than its send buffer.
@@ -314,7 +345,7 @@ func (s *stream) writeFor(c client, data []byte) error {
 		if probing.TryLock() {
 			go func() {
 				defer probing.Unlock()
-				if _, err := c.Write(nil); err != nil {
+				if c.write(nil) != nil {
 					s.endpoint.Abort()
 				}
 			}()
@@ -328,16 +359,27 @@ func hasUnacknowledgedFIN(endpoint tcpip.Endpoint) bool {
 	return state == tcp.StateFinWait1 || state == tcp.StateClosing || state == tcp.StateLastAck
 }
 
-// drain waits until all connections are closed and their data is acknowledged. A kernel does this after a process exits.
-func (n *network) drain(timeout time.Duration) {
-	sending := []tcp.EndpointState{tcp.StateEstablished, tcp.StateFinWait1, tcp.StateCloseWait, tcp.StateClosing, tcp.StateLastAck}
-	isSending := func(endpoint stack.TransportEndpoint) bool {
+// sending returns the connections of some local ports, or of all, that have not yet delivered the end of their data.
+func (n *network) sending(ports []uint16) []stack.TransportEndpoint {
+	states := []tcp.EndpointState{tcp.StateSynRecv, tcp.StateEstablished, tcp.StateFinWait1, tcp.StateCloseWait, tcp.StateClosing, tcp.StateLastAck}
+	return slices.DeleteFunc(n.stack.RegisteredEndpoints(), func(endpoint stack.TransportEndpoint) bool {
 		connection, isTCP := endpoint.(*tcp.Endpoint)
-		return isTCP && slices.Contains(sending, connection.EndpointState())
+		return !isTCP || !slices.Contains(states, connection.EndpointState()) ||
+			ports != nil && !slices.Contains(ports, connection.Info().(*stack.TransportEndpointInfo).ID.LocalPort)
+	})
+}
+
+// drain waits until connections have delivered their data, as a kernel does after a process exits. It resets the others,
+// so that their remote ends neither wait nor take partial data for complete.
+func (n *network) drain(ports []uint16, timeout time.Duration) {
+	for deadline := time.Now().Add(timeout); len(n.sending(ports)) > 0 && time.Now().Before(deadline); {
+		time.Sleep(drainInterval)
 	}
-	for deadline := time.Now().Add(timeout); time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) {
-		if !slices.ContainsFunc(n.stack.RegisteredEndpoints(), isSending) {
-			return
+	if unfinished := n.sending(ports); len(unfinished) > 0 {
+		for _, endpoint := range unfinished {
+			endpoint.Abort()
 		}
+		// WireGuard does not report when it has sent the resets, and this process may be about to end.
+		time.Sleep(5 * drainInterval)
 	}
 }

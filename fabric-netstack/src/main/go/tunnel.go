@@ -86,6 +86,7 @@ func (t *tunnel) Read(buffers [][]byte, sizes []int, offset int) (count int, err
 			return count, os.ErrClosed
 		}
 	}
+	t.network.trimmer.count(count)
 	return count, nil
 }
 
@@ -94,6 +95,7 @@ func (t *tunnel) Write(buffers [][]byte, offset int) (int, error) {
 	coalescer := coalescers.Get().(*gro.GRO)
 	defer coalescers.Put(coalescer)
 	coalescer.Dispatcher = t.network
+	t.network.trimmer.count(len(buffers))
 	for _, data := range buffers {
 		data, family := data[offset:], header.IPv4ProtocolNumber
 		if !t.network.accepts(data) {

@@ -7,14 +7,13 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.net.Address;
+import io.wgfabric.peer.internal.netstack.ConnectionInfo;
 import io.wgfabric.peer.internal.netstack.Deadline;
 import io.wgfabric.peer.internal.node.UserspaceNode;
 import io.wgfabric.peer.internal.node.UserspaceSettings;
 import io.wgfabric.peer.internal.proxy.OverlayProxySelector;
-import io.wgfabric.peer.internal.proxy.OverlaySocketProvider;
 import io.wgfabric.peer.internal.proxy.PrivateProxies;
 import io.wgfabric.peer.internal.proxy.ProxyServer;
-import io.wgfabric.peer.internal.proxy.SocketProvider;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import io.wgfabric.protocol.internal.crypto.ClusterPin;
 import io.wgfabric.protocol.internal.node.EnrollmentClient;
@@ -32,8 +31,10 @@ import java.net.InetSocketAddress;
 import java.net.ProxySelector;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.SocketAddress;
 import java.net.SocketException;
 import java.net.UnknownHostException;
+import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -73,7 +74,7 @@ public final class FabricPeer implements Closeable {
     private final ServerSocketFactory serverSocketFactory;
     private final PrivateProxies proxies;
     private final OverlayProxySelector proxySelector;
-    private final ProxyServer exposedPorts = new ProxyServer();
+    private final ExposedPortRegistry exposedPorts;
 
     private FabricPeer(UserspaceNode node) {
         this.node = node;
@@ -81,6 +82,7 @@ public final class FabricPeer implements Closeable {
         serverSocketFactory = new FabricServerSocketFactory(node.sockets());
         proxies = new PrivateProxies(node);
         proxySelector = new OverlayProxySelector(proxies);
+        exposedPorts = new ExposedPortRegistry(node);
     }
 
     /**
@@ -171,6 +173,18 @@ public final class FabricPeer implements Closeable {
     }
 
     /**
+     * Opens a connection like {@link #connect}, as a channel that works with a {@link java.nio.channels.Selector}. It is in
+     * blocking mode. Because it is a Unix socket to the helper, it has no TCP options and no {@code socket()}, and a reset
+     * reads as the end of the stream.
+     */
+    public SocketChannel openChannel(String host, int port) throws IOException {
+        return node.sockets()
+                .openChannel(
+                        InetSocketAddress.createUnresolved(host, port),
+                        Deadline.ofSocketTimeout(CONNECT_TIMEOUT_MILLIS));
+    }
+
+    /**
      * Listens on a TCP port of all overlay addresses. The access policy decides who can connect. By default, one caller can have
      * 2,304 connections to it, including those that wait to be accepted.
      *
@@ -182,18 +196,48 @@ public final class FabricPeer implements Closeable {
     }
 
     /**
-     * Forwards a TCP port of the overlay to a server on the host's network until this peer is closed. Use it for servers
-     * that take no socket factory, such as Tomcat, Jetty and Netty. The server sees local connections and no {@link RemoteNode},
-     * so restrict the port with the access policy. Each connection takes two threads.
+     * Opens a TCP port of the overlay for a server that needs channels, such as Jetty, Netty or gRPC. The server listens on a
+     * Unix socket that no other user can reach, and gets one {@link SocketChannel} for each connection. Callers are refused
+     * while it is not listening.
+     *
+     * <pre>{@code
+     * ExposedPort port = peer.expose(80);
+     * ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX).bind(port.serverAddress());
+     * }</pre>
+     *
+     * <p>{@link #caller(SocketAddress, SocketAddress)} identifies a connection. A reset reads as the end of the stream, so
+     * use a protocol that marks the end of a message, as HTTP does.
      *
      * @param port as for {@link #listen}
-     * @return the overlay port
      */
-    public int expose(int port, InetSocketAddress server) throws IOException {
-        InetSocketAddress bound = exposedPorts.bindTcpForward(
-                new OverlaySocketProvider(node), new InetSocketAddress(port), SocketProvider.HOST, server);
-        exposedPorts.start();
-        return bound.getPort();
+    public ExposedPort expose(int port) throws IOException {
+        return exposedPorts.exposeUnixSocket(new InetSocketAddress(port));
+    }
+
+    /**
+     * Forwards a TCP port of the overlay to a server on the host's network. The server sees local connections and no {@link
+     * RemoteNode}, and other processes can reach it without the access policy. Each connection takes two threads.
+     *
+     * @param port as for {@link #listen}
+     */
+    public ExposedPort expose(int port, InetSocketAddress server) throws IOException {
+        return exposedPorts.exposeTcpServer(new InetSocketAddress(port), server, ProxyServer.HeaderEncoder.NONE);
+    }
+
+    /**
+     * Like {@link #expose(int, InetSocketAddress)}, but starts each connection with a PROXY protocol v2 header, which nginx
+     * and HAProxy can read. It has the overlay addresses and these TLVs of the {@linkplain #caller(Socket) caller}, unless
+     * they are empty: 0xE0 ID, 0xE1 name if it is approved, 0xE2 tags, 0xE3 user and 0xE4 groups. Values are UTF-8 and
+     * separated by commas, with {@code %2C} for a comma and {@code %25} for a percent sign.
+     *
+     * <p>Any process that can connect to the server can send such a header. Trust it only where no other process can, as on
+     * the loopback interface of a pod.
+     */
+    public ExposedPort exposeWithProxyProtocol(int port, InetSocketAddress server) throws IOException {
+        return exposedPorts.exposeTcpServer(
+                new InetSocketAddress(port),
+                server,
+                client -> ProxyProtocolEncoder.encode(client, caller(client).orElse(null)));
     }
 
     /**
@@ -223,6 +267,22 @@ public final class FabricPeer implements Closeable {
     }
 
     /**
+     * Returns the node that has opened a connection to an {@linkplain #expose(int) exposed port}. Call it for each request,
+     * because tags can change while a connection is open. Otherwise like {@link #caller(Socket)}.
+     *
+     * <pre>{@code
+     * peer.caller(channel.getLocalAddress(), channel.getRemoteAddress());
+     * }</pre>
+     *
+     * @param local the connection's local address, which proves that it has arrived on this peer's private socket
+     * @param remote the connection's remote address. Take both from the socket, and never from data such as a PROXY header
+     * @return empty for any other connection, such as one on a port of the host
+     */
+    public Optional<RemoteNode> caller(@Nullable SocketAddress local, @Nullable SocketAddress remote) {
+        return exposedPorts.connection(local, remote).flatMap(this::identify);
+    }
+
+    /**
      * Returns the node to which this peer has opened a connection. Check it before you send a secret, because a node may
      * have chosen its own name. Otherwise like {@link #caller(Socket)}.
      *
@@ -237,6 +297,11 @@ public final class FabricPeer implements Closeable {
         return identify(socket, false);
     }
 
+    /** Like {@link #destination(Socket)}, for an open channel from {@link #openChannel}. */
+    public Optional<RemoteNode> destination(SocketChannel channel) {
+        return node.netstack().connection(channel).flatMap(this::identify);
+    }
+
     /**
      * Returns the node that now has the source address of a datagram, so call it right after receiving. Otherwise like
      * {@link #caller(Socket)}.
@@ -248,9 +313,11 @@ public final class FabricPeer implements Closeable {
     }
 
     private Optional<RemoteNode> identify(Socket socket, boolean inbound) {
-        return node.sockets()
-                .connection(socket, inbound)
-                .flatMap(connection -> identify(connection.remote().getAddress(), connection.opened()));
+        return node.sockets().connection(socket, inbound).flatMap(this::identify);
+    }
+
+    private Optional<RemoteNode> identify(ConnectionInfo connection) {
+        return identify(connection.remote().getAddress(), connection.opened());
     }
 
     private Optional<RemoteNode> identify(InetAddress remote, Instant since) {
@@ -316,14 +383,16 @@ public final class FabricPeer implements Closeable {
     }
 
     /**
-     * Closes all sockets, waits up to 2 s for their data to be delivered, and stops the helper. The node stays a member,
-     * unless it has joined with an ephemeral token or a JWT. Idempotent.
+     * {@linkplain ExposedPort#close() Drains} the exposed ports. Then closes all sockets, waits up to 2 s for their data to
+     * be delivered, and stops the helper. The node stays a member, unless it has joined with an ephemeral token or a JWT.
+     * Idempotent.
      */
     @Override
     public void close() throws IOException {
+        // The requests in progress may still need to connect.
+        exposedPorts.closeAll();
         RUNNING.remove(this);
         proxies.close();
-        exposedPorts.close();
         node.close();
     }
 

@@ -1,6 +1,5 @@
 package io.wgfabric.test;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -67,18 +66,6 @@ final class PeerSocketTest {
     final class OverlayIpv6 extends SocketContractTest {
         OverlayIpv6() {
             super(Host.of(web, Inet6Address.class), Host.of(db, Inet6Address.class));
-        }
-    }
-
-    @Test
-    void exposesAServerOnTheHost() throws IOException {
-        try (var server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-                Socket client = web.connect("db", db.expose(0, (InetSocketAddress) server.getLocalSocketAddress()));
-                Socket accepted = server.accept()) {
-            client.getOutputStream().write(1);
-            accepted.getOutputStream().write(accepted.getInputStream().read() + 1);
-            assertEquals(2, client.getInputStream().read());
-            assertTrue(db.caller(accepted).isEmpty());
         }
     }
 

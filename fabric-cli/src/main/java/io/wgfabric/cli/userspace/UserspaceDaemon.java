@@ -12,13 +12,18 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A userspace node with its proxies and port forwards. */
 public final class UserspaceDaemon implements Closeable {
     private static final Logger LOGGER = System.getLogger(UserspaceDaemon.class.getName());
+
+    /** Leaves time to stop within the 10 s after which Docker kills a container. */
+    private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(5);
 
     private final LocalNodeStore store;
     private final ListenerSettings settings;
@@ -93,6 +98,10 @@ public final class UserspaceDaemon implements Closeable {
     @Override
     public void close() throws IOException {
         try (node) {
+            var overlay = new OverlaySocketProvider(node);
+            Set<Integer> exposed = proxies.forwardedPorts(overlay);
+            node.netstack().drain(exposed, DRAIN_TIMEOUT);
+            exposed.forEach(port -> proxies.removeDrainedForward(overlay, port));
             proxies.close();
         }
     }

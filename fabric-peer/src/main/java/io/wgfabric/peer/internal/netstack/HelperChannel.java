@@ -219,6 +219,20 @@ public final class HelperChannel implements Closeable {
         return failure;
     }
 
+    /** Ends the frames of a request for an unframed connection, and gives up the socket, in blocking mode. */
+    SocketChannel detach() throws IOException {
+        try {
+            send(ByteBuffer.allocate(0), Deadline.NONE);
+            key.cancel();
+            key.selector().wakeup();
+            channel.configureBlocking(true);
+            return channel;
+        } catch (IOException e) {
+            close();
+            throw e;
+        }
+    }
+
     /** Makes reads fail, including a blocked one. */
     public void shutdownInput() throws IOException {
         channel.shutdownInput();

@@ -1,16 +1,13 @@
 package io.wgfabric.peer.internal.netstack;
 
-import io.wgfabric.protocol.internal.storage.AtomicFiles;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -26,32 +23,28 @@ final class HelperProcess {
 
     private static final Logger LOGGER = System.getLogger(HelperProcess.class.getName());
     private static final String READY_LINE = "fabric-netstack protocol 1";
-    private static final String DIRECTORY_PREFIX = "netstack-";
 
-    /** Leaves room for the socket's own name in the 104 bytes that macOS allows for its path. */
-    private static final int MAX_PARENT_BYTES = 64;
-
-    private final Path directory;
+    private final SocketDirectory directory;
     private final Process process;
     private final ChannelPoller poller;
     private final CountDownLatch hasOutput = new CountDownLatch(1);
     private final CompletableFuture<@Nullable Void> exited = new CompletableFuture<>();
     private volatile @Nullable String firstLine;
 
-    private HelperProcess(Path directory, @Nullable Path executable) throws IOException {
+    private HelperProcess(SocketDirectory directory, @Nullable Path executable) throws IOException {
         this.directory = directory;
         poller = new ChannelPoller();
         try {
-            process = launch(executable, directory);
+            process = launch(executable, directory.path());
         } catch (IOException e) {
             cleanUp();
             throw e;
         }
     }
 
-    /** Starts a helper and waits until it is ready. The caller must hold the lock on the data directory. */
+    /** Starts a helper and waits until it is ready. */
     static HelperProcess start(Path dataDirectory, @Nullable Path executable) throws IOException {
-        var helper = new HelperProcess(createDirectory(DirectoryOwnershipCheck.require(dataDirectory)), executable);
+        var helper = new HelperProcess(SocketDirectory.create(dataDirectory), executable);
         Thread thread = new Thread(helper::monitor, "fabric-netstack-monitor");
         thread.setDaemon(true);
         thread.start();
@@ -75,18 +68,6 @@ final class HelperProcess {
                 "the network helper failed to start (" + cause.getMessage()
                         + "); check that it belongs to this version and platform",
                 cause);
-    }
-
-    private static Path createDirectory(Path dataDirectory) throws IOException {
-        try (var stale = Files.newDirectoryStream(dataDirectory, DIRECTORY_PREFIX + "[0-9]*")) {
-            stale.forEach(HelperProcess::delete);
-        }
-        Path parent = dataDirectory.toString().getBytes(StandardCharsets.UTF_8).length > MAX_PARENT_BYTES
-                ? DirectoryOwnershipCheck.require(Path.of(System.getProperty("java.io.tmpdir")))
-                : dataDirectory;
-        Path directory = Files.createTempDirectory(parent, DIRECTORY_PREFIX);
-        AtomicFiles.restrictAclToOwner(directory);
-        return directory;
     }
 
     /** Synchronized, because a file cannot be executed while a concurrently forked child has it open for writing. */
@@ -122,22 +103,11 @@ final class HelperProcess {
 
     private void cleanUp() {
         poller.close();
-        delete(directory);
-    }
-
-    private static void delete(Path directory) {
-        try {
-            for (String name : List.of("socket", HelperExecutable.NAME, HelperExecutable.NAME + ".exe")) {
-                Files.deleteIfExists(directory.resolve(name));
-            }
-            Files.deleteIfExists(directory);
-        } catch (IOException e) {
-            LOGGER.log(Level.WARNING, "Cannot delete {0}: {1}", directory, e.toString());
-        }
+        directory.delete();
     }
 
     HelperChannel connect() throws IOException {
-        return poller.connect(directory.resolve("socket"));
+        return poller.connect(directory.socket());
     }
 
     void closeChannels() {

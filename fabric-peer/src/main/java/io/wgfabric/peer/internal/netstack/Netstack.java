@@ -14,14 +14,17 @@ import java.net.NoRouteToHostException;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.WeakHashMap;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +36,7 @@ import org.jspecify.annotations.Nullable;
 public final class Netstack implements Closeable {
     private static final Logger LOGGER = System.getLogger(Netstack.class.getName());
     private static final Duration MIN_START_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
 
     /**
      * The counters of the current helper process.
@@ -48,15 +52,10 @@ public final class Netstack implements Closeable {
     public record DeniedFlow(String protocol, Address remote, int port, boolean outbound) {}
 
     /** An established TCP connection. */
-    public record Connection(HelperChannel channel, InetSocketAddress local, InetSocketAddress remote, Instant opened) {
+    public record Connection(HelperChannel channel, ConnectionInfo info) {
         /** Reads the response to a request to connect or accept. */
         public static Connection receive(HelperChannel channel, Deadline deadline) throws IOException {
-            ByteBuffer result = channel.receiveResult(deadline);
-            return new Connection(
-                    channel,
-                    EndpointCodec.decode(result),
-                    EndpointCodec.decode(result),
-                    Instant.EPOCH.plusNanos(result.getLong()));
+            return new Connection(channel, ConnectionInfo.decode(channel.receiveResult(deadline)));
         }
     }
 
@@ -67,18 +66,24 @@ public final class Netstack implements Closeable {
             int port,
             @Nullable Endpoint remote,
             @Nullable NetstackConfig config,
-            long sequence) {
+            long sequence,
+            boolean unframed,
+            @Nullable Drain drain) {
         Request(String op) {
             this(op, 0, null);
         }
 
         Request(String op, int port, @Nullable Endpoint remote) {
-            this(op, 0, port, remote, null, 0);
+            this(op, 0, port, remote, null, 0, false, null);
         }
     }
 
+    /** @param ports null for all */
+    private record Drain(@Nullable Set<Integer> ports, long timeoutMillis) {}
+
     private final Path dataDirectory;
     private final @Nullable Path executable;
+    private final Map<SocketChannel, ConnectionInfo> detached = Collections.synchronizedMap(new WeakHashMap<>());
     private volatile HelperProcess helper;
     private volatile NetstackConfig config = NetstackConfig.EMPTY;
     private volatile Runnable exitListener = () -> {};
@@ -94,6 +99,7 @@ public final class Netstack implements Closeable {
     public Netstack(Path dataDirectory, @Nullable Path executable) throws IOException {
         this.dataDirectory = dataDirectory;
         this.executable = executable;
+        SocketDirectory.deleteStale(dataDirectory);
         helper = startHelper();
     }
 
@@ -140,7 +146,7 @@ public final class Netstack implements Closeable {
 
     private void sendConfig() {
         try {
-            var unused = call(new Request("configure", 0, 0, null, config, ++sequence));
+            var unused = call(new Request("configure", 0, 0, null, config, ++sequence, false, null));
         } catch (IOException e) {
             LOGGER.log(Level.WARNING, "Cannot configure the network helper: {0}", e.getMessage());
             helper.kill();
@@ -150,7 +156,7 @@ public final class Netstack implements Closeable {
     /** Executes a UAPI request on a WireGuard interface, and zeroes it. The caller must zero the response. */
     public byte[] uapi(int slot, byte[] request) throws IOException {
         try {
-            return call(new Request("uapi", slot, 0, null, null, 0), ByteBuffer.wrap(request));
+            return call(new Request("uapi", slot, 0, null, null, 0, false, null), ByteBuffer.wrap(request));
         } finally {
             Arrays.fill(request, (byte) 0);
         }
@@ -176,13 +182,15 @@ public final class Netstack implements Closeable {
     /**
      * Opens a TCP connection.
      *
+     * @param unframed whether the caller will {@link #detach} the connection
      * @param onStart receives the channel, which another thread may close to cancel the attempt
      * @throws ConnectException if the connection is refused
      * @throws NoRouteToHostException if there is no route, or the access policy denies the connection
      */
-    public Connection connect(Endpoint remote, Deadline deadline, Consumer<HelperChannel> onStart) throws IOException {
+    public Connection connect(Endpoint remote, boolean unframed, Deadline deadline, Consumer<HelperChannel> onStart)
+            throws IOException {
         requireRouteTo(remote.address());
-        HelperChannel channel = open(helper, new Request("connect", 0, remote));
+        HelperChannel channel = open(helper, new Request("connect", 0, 0, remote, null, 0, unframed, null));
         onStart.accept(channel);
         try {
             return Connection.receive(channel, deadline);
@@ -198,6 +206,43 @@ public final class Netstack implements Closeable {
                 throw new NoRouteToHostException(message);
             }
             throw message.endsWith("refused") ? new ConnectException(message) : new SocketException(message);
+        }
+    }
+
+    /** Turns an unframed connection into a plain channel, which is closed with the other sockets. */
+    public SocketChannel detach(Connection connection) throws IOException {
+        SocketChannel channel = connection.channel().detach();
+        detached.put(channel, connection.info());
+        return channel;
+    }
+
+    /** Returns the connection of an open channel from {@link #detach}. */
+    public Optional<ConnectionInfo> connection(SocketChannel channel) {
+        return channel.isOpen() ? Optional.ofNullable(detached.get(channel)) : Optional.empty();
+    }
+
+    /** Creates the directory for one of {@link NetstackConfig#servers}. The caller deletes it. */
+    public SocketDirectory createSocketDirectory() throws IOException {
+        requireOpen();
+        return SocketDirectory.create(dataDirectory);
+    }
+
+    /**
+     * Refuses new connections to some ports, and waits until the open ones have delivered all their data. Those that have
+     * not are reset after the timeout.
+     */
+    public void drain(Set<Integer> ports, Duration timeout) {
+        if (!ports.isEmpty()) {
+            update(current -> current.withoutPorts(ports));
+            awaitDelivery(new Drain(ports, timeout.toMillis()));
+        }
+    }
+
+    private void awaitDelivery(Drain drain) {
+        try {
+            var unused = call(new Request("drain", 0, 0, null, null, 0, false, drain));
+        } catch (IOException e) {
+            LOGGER.log(Level.DEBUG, "Cannot wait for unsent data: {0}", e.getMessage());
         }
     }
 
@@ -240,7 +285,8 @@ public final class Netstack implements Closeable {
     /** Runs an idempotent request. An interrupt of an application's thread must not pass for a failure of the helper. */
     private byte[] call(Request request, ByteBuffer... arguments) throws IOException {
         HelperProcess current = helper;
-        Deadline deadline = Deadline.after(HelperProcess.TIMEOUT);
+        long waitMillis = request.drain() == null ? 0 : request.drain().timeoutMillis();
+        Deadline deadline = Deadline.after(HelperProcess.TIMEOUT.plusMillis(waitMillis));
         boolean interrupted = false;
         try {
             while (true) {
@@ -301,14 +347,17 @@ public final class Netstack implements Closeable {
         if (closeReason != null) {
             return;
         }
-        update(current -> current.withListeners(List.of()));
+        update(current -> current.withPorts(Set.of(), Map.of()));
         closeReason = reason;
         helper.closeChannels();
-        try {
-            var unused = call(new Request("drain"));
-        } catch (IOException e) {
-            LOGGER.log(Level.DEBUG, "Cannot wait for unsent data: {0}", e.getMessage());
+        for (SocketChannel channel : List.copyOf(detached.keySet())) {
+            try {
+                channel.close();
+            } catch (IOException e) {
+                LOGGER.log(Level.DEBUG, "Failed to close a channel", e);
+            }
         }
+        awaitDelivery(new Drain(null, CLOSE_TIMEOUT.toMillis()));
     }
 
     @Override

@@ -5,15 +5,20 @@ import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.protocol.internal.netmap.Netmap;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * The desired state of the helper, apart from WireGuard's own configuration. Immutable.
  *
  * @param slots the WireGuard interfaces that exist
  * @param routes the first match applies
- * @param listeners the TCP ports that accept connections
+ * @param listeners the TCP ports whose connections wait to be accepted
+ * @param servers the TCP ports whose connections go to a Unix socket, with its path
  */
 public record NetstackConfig(
         List<Integer> slots,
@@ -21,7 +26,8 @@ public record NetstackConfig(
         List<Address> addresses,
         List<Route> routes,
         List<SharedPort> sharedPorts,
-        List<Integer> listeners,
+        Set<Integer> listeners,
+        Map<Integer, String> servers,
         Access access) {
     private static final Prefix UNKNOWN_OWNER = Prefix.parse("::/0");
 
@@ -31,7 +37,8 @@ public record NetstackConfig(
             List.of(),
             List.of(),
             List.of(),
-            List.of(),
+            Set.of(),
+            Map.of(),
             new Access(List.of(), Map.of(), List.of(), List.of()));
 
     /** @param mtu 0 for that of the interfaces */
@@ -64,7 +71,7 @@ public record NetstackConfig(
 
     public NetstackConfig withLinks(
             List<Integer> newSlots, int newMtu, List<Address> newAddresses, List<Route> newRoutes) {
-        return new NetstackConfig(newSlots, newMtu, newAddresses, newRoutes, sharedPorts, listeners, access);
+        return new NetstackConfig(newSlots, newMtu, newAddresses, newRoutes, sharedPorts, listeners, servers, access);
     }
 
     public NetstackConfig withoutLinks() {
@@ -72,15 +79,36 @@ public record NetstackConfig(
     }
 
     public NetstackConfig withSharedPorts(List<SharedPort> ports) {
-        return new NetstackConfig(slots, mtu, addresses, routes, ports, listeners, access);
+        return new NetstackConfig(slots, mtu, addresses, routes, ports, listeners, servers, access);
     }
 
-    public NetstackConfig withListeners(List<Integer> ports) {
-        return new NetstackConfig(slots, mtu, addresses, routes, sharedPorts, ports, access);
+    public NetstackConfig withListener(int port) {
+        var next = new HashSet<>(listeners);
+        next.add(port);
+        return withPorts(next, servers);
+    }
+
+    public NetstackConfig withServer(int port, Path socket) {
+        var next = new HashMap<>(servers);
+        next.put(port, socket.toString());
+        return withPorts(listeners, next);
+    }
+
+    public NetstackConfig withoutPorts(Set<Integer> ports) {
+        var nextListeners = new HashSet<>(listeners);
+        var nextServers = new HashMap<>(servers);
+        nextListeners.removeAll(ports);
+        nextServers.keySet().removeAll(ports);
+        return withPorts(nextListeners, nextServers);
+    }
+
+    NetstackConfig withPorts(Set<Integer> newListeners, Map<Integer, String> newServers) {
+        return new NetstackConfig(
+                slots, mtu, addresses, routes, sharedPorts, Set.copyOf(newListeners), Map.copyOf(newServers), access);
     }
 
     public NetstackConfig withAccess(Access newAccess) {
-        return new NetstackConfig(slots, mtu, addresses, routes, sharedPorts, listeners, newAccess);
+        return new NetstackConfig(slots, mtu, addresses, routes, sharedPorts, listeners, servers, newAccess);
     }
 
     public boolean hasRouteTo(Address address) {

@@ -42,7 +42,7 @@ public final class PrivateProxies implements Closeable {
             throw new BindException("Cannot forward from " + local
                     + ": use a loopback address, or a name that the hosts file maps to one");
         }
-        return start(local, server -> server.forwardTo(overlay, target));
+        return start(local, server -> server.forwardTo(overlay, target, ProxyServer.HeaderEncoder.NONE));
     }
 
     private synchronized Listener start(InetSocketAddress local, Function<ProxyServer, ProxySession.Handler> handler)

@@ -1,5 +1,6 @@
 package io.wgfabric.peer.internal.proxy;
 
+import io.netty.buffer.Unpooled;
 import io.netty.util.NetUtil;
 import io.wgfabric.peer.internal.netstack.Deadline;
 import java.io.Closeable;
@@ -13,11 +14,15 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 
 /**
  * A set of proxies and port forwards that share one connection limit. Each {@code bind} method returns the bound address.
@@ -28,10 +33,20 @@ public final class ProxyServer implements Closeable {
     private static final Duration ACCEPT_RETRY_DELAY = Duration.ofMillis(100);
     private static final Duration WARNING_INTERVAL = Duration.ofMinutes(1);
 
+    /** Creates the bytes that a forward sends to its target before the client's data. */
+    public interface HeaderEncoder {
+        HeaderEncoder NONE = client -> new byte[0];
+
+        byte[] encode(Socket client) throws IOException;
+    }
+
+    private record Port(SocketProvider network, int number) {}
+
     private final SessionQuota quota;
     private final List<Closeable> listeners = new ArrayList<>();
     private final List<SocketTask> loops = new ArrayList<>();
-    private final Set<ProxySession> sessions = ConcurrentHashMap.newKeySet();
+    private final Map<Port, ServerSocket> forwards = new HashMap<>();
+    private final Map<ProxySession, Port> sessions = new ConcurrentHashMap<>();
     private final AtomicInteger udpForwards = new AtomicInteger();
     private Deadline nextWarning = Deadline.after(Duration.ZERO);
     private boolean closed;
@@ -65,14 +80,29 @@ public final class ProxyServer implements Closeable {
     public InetSocketAddress bindTcpForward(
             SocketProvider from, InetSocketAddress local, SocketProvider to, InetSocketAddress target)
             throws IOException {
-        return bind(from, local, forwardTo(to, target));
+        return bindTcpForward(from, local, to, target, HeaderEncoder.NONE);
     }
 
-    ProxySession.Handler forwardTo(SocketProvider to, InetSocketAddress target) {
+    public synchronized InetSocketAddress bindTcpForward(
+            SocketProvider from,
+            InetSocketAddress local,
+            SocketProvider to,
+            InetSocketAddress target,
+            HeaderEncoder header)
+            throws IOException {
+        ProxySession.Handler handler = forwardTo(to, target, header);
+        ServerSocket listener = listen(from, local);
+        forwards.put(new Port(from, listener.getLocalPort()), listener);
+        return addLoop(listener, () -> serve(from, listener.accept(), handler));
+    }
+
+    ProxySession.Handler forwardTo(SocketProvider to, InetSocketAddress target, HeaderEncoder header) {
         return session -> {
             Connection server;
             try {
+                byte[] bytes = header.encode(session.client().socket());
                 server = session.connect(to, target);
+                server.write(Unpooled.wrappedBuffer(bytes));
             } catch (IOException e) {
                 // The client sees only a reset.
                 warn("Cannot forward a connection to " + NetUtil.toSocketAddressString(target), e);
@@ -80,6 +110,33 @@ public final class ProxyServer implements Closeable {
             }
             session.relay(server);
         };
+    }
+
+    /** Returns the ports of the TCP forwards from a network. */
+    public synchronized Set<Integer> forwardedPorts(SocketProvider from) {
+        return forwards.keySet().stream()
+                .filter(port -> port.network().equals(from))
+                .map(Port::number)
+                .collect(Collectors.toUnmodifiableSet());
+    }
+
+    /**
+     * Removes a TCP forward whose port has been drained. Its remaining clients have received everything, so they get no
+     * reset, which could discard what they have not read yet.
+     */
+    public synchronized void removeDrainedForward(SocketProvider from, int number) {
+        var port = new Port(from, number);
+        ServerSocket listener = forwards.remove(port);
+        if (listener != null) {
+            listeners.remove(listener);
+            SocketTask.runQuietly(listener::close);
+        }
+        sessions.forEach((session, origin) -> {
+            if (origin.equals(port)) {
+                session.client().finish();
+                session.close();
+            }
+        });
     }
 
     /** @param target resolved anew for each sender */
@@ -92,7 +149,7 @@ public final class ProxyServer implements Closeable {
         var forwarder = new UdpForwarder(
                 listener, from, to, target, () -> Math.max(1, ProxyLimits.MAX_UDP_FLOWS / udpForwards.get()));
         listeners.add(forwarder);
-        loops.add(() -> repeatUntilClosed(forwarder::run));
+        loops.add(() -> repeatUntil(this::isClosed, forwarder::run));
         return new InetSocketAddress(local.getAddress(), listener.getLocalPort());
     }
 
@@ -111,7 +168,7 @@ public final class ProxyServer implements Closeable {
     }
 
     private InetSocketAddress addLoop(ServerSocket listener, SocketTask accept) {
-        loops.add(() -> repeatUntilClosed(accept));
+        loops.add(() -> repeatUntil(listener::isClosed, accept));
         return (InetSocketAddress) listener.getLocalSocketAddress();
     }
 
@@ -124,13 +181,13 @@ public final class ProxyServer implements Closeable {
     }
 
     /** Outlasts temporary failures, such as a lack of file descriptors. */
-    private void repeatUntilClosed(SocketTask accept) {
-        while (!isClosed()) {
+    private void repeatUntil(BooleanSupplier isClosed, SocketTask accept) {
+        while (!isClosed.getAsBoolean()) {
             try {
                 accept.run();
             } catch (IOException e) {
-                if (!isClosed()) {
-                    LockSupport.parkNanos(ACCEPT_RETRY_DELAY.toNanos());
+                LockSupport.parkNanos(ACCEPT_RETRY_DELAY.toNanos());
+                if (!isClosed.getAsBoolean()) {
                     warn("Cannot accept a proxy connection", e);
                 }
             }
@@ -152,7 +209,7 @@ public final class ProxyServer implements Closeable {
                     remove(session, client);
                 }
             });
-            sessions.add(session);
+            sessions.put(session, new Port(network, socket.getLocalPort()));
             quota.add(client, 1);
         } catch (IOException e) {
             warn("Refused a proxy connection", e);
@@ -196,6 +253,6 @@ public final class ProxyServer implements Closeable {
     public synchronized void close() {
         closed = true;
         listeners.forEach(listener -> SocketTask.runQuietly(listener::close));
-        sessions.forEach(ProxySession::close);
+        sessions.keySet().forEach(ProxySession::close);
     }
 }

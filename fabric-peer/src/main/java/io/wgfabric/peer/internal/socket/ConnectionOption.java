@@ -1,6 +1,6 @@
 package io.wgfabric.peer.internal.socket;
 
-import io.wgfabric.peer.internal.netstack.Netstack;
+import io.wgfabric.peer.internal.netstack.ConnectionInfo;
 import java.net.SocketOption;
 
 /**
@@ -8,14 +8,14 @@ import java.net.SocketOption;
  * A TLS socket hides the socket below it, but forwards
  * options. Addresses prove nothing, because the host's network can use the same ones.
  */
-record ConnectionOption(OverlaySockets owner, boolean inbound) implements SocketOption<Netstack.Connection> {
+record ConnectionOption(OverlaySockets owner, boolean inbound) implements SocketOption<ConnectionInfo> {
     @Override
     public String name() {
         return "OVERLAY_CONNECTION";
     }
 
     @Override
-    public Class<Netstack.Connection> type() {
-        return Netstack.Connection.class;
+    public Class<ConnectionInfo> type() {
+        return ConnectionInfo.class;
     }
 }

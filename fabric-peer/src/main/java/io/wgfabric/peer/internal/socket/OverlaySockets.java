@@ -1,19 +1,30 @@
 package io.wgfabric.peer.internal.socket;
 
 import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.peer.internal.netstack.ConnectionInfo;
+import io.wgfabric.peer.internal.netstack.Deadline;
+import io.wgfabric.peer.internal.netstack.HelperChannel;
 import io.wgfabric.peer.internal.netstack.Netstack;
 import io.wgfabric.protocol.internal.access.ClusterServices;
 import java.io.IOException;
 import java.net.BindException;
+import java.net.ConnectException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.NoRouteToHostException;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
 import java.net.UnknownHostException;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
 
 /** Creates the sockets of one userspace peer. They reach only the overlay, and never the host's network. Thread-safe. */
 public final class OverlaySockets {
@@ -66,7 +77,7 @@ public final class OverlaySockets {
     }
 
     /** Returns the connection under a socket, if it belongs to this peer, has the given direction and is open. */
-    public Optional<Netstack.Connection> connection(Socket socket, boolean inbound) {
+    public Optional<ConnectionInfo> connection(Socket socket, boolean inbound) {
         try {
             return Optional.ofNullable(socket.getOption(new ConnectionOption(this, inbound)));
         } catch (IOException | UnsupportedOperationException e) {
@@ -74,8 +85,39 @@ public final class OverlaySockets {
         }
     }
 
+    /** Opens a connection as a plain, blocking channel. */
+    public SocketChannel openChannel(InetSocketAddress destination, Deadline deadline) throws IOException {
+        return netstack.detach(connect(destination, /* unframed= */ true, deadline, channel -> {}));
+    }
+
     Netstack netstack() {
         return netstack;
+    }
+
+    /** Connects to the first of a host's addresses that accepts; see {@link Netstack#connect}. */
+    Netstack.Connection connect(
+            InetSocketAddress destination, boolean unframed, Deadline deadline, Consumer<HelperChannel> onStart)
+            throws IOException {
+        int port = destination.getPort();
+        if (port == 0) {
+            throw new ConnectException("Cannot connect to port 0");
+        }
+        SocketException first = null;
+        for (InetAddress candidate : resolve(destination)) {
+            try {
+                Netstack.Connection connection =
+                        netstack.connect(new Endpoint(Address.of(candidate), port), unframed, deadline, onStart);
+                // The resolved address carries the host name, which TLS verifies.
+                var named = new ConnectionInfo(
+                        connection.info().local(),
+                        new InetSocketAddress(candidate, port),
+                        connection.info().opened());
+                return new Netstack.Connection(connection.channel(), named);
+            } catch (ConnectException | NoRouteToHostException e) {
+                first = first == null ? e : first;
+            }
+        }
+        throw Objects.requireNonNull(first);
     }
 
     /**
@@ -98,21 +140,30 @@ public final class OverlaySockets {
     }
 
     int listen(int port) throws BindException {
+        int bound = bindTcp(port);
+        netstack.update(config -> config.withListener(bound));
+        return bound;
+    }
+
+    /** Makes the helper pass a port's connections to a Unix socket, and returns the port. */
+    public int expose(int port, Path server) throws BindException {
+        int bound = bindTcp(port);
+        netstack.update(config -> config.withServer(bound, server));
+        return bound;
+    }
+
+    private int bindTcp(int port) throws BindException {
         if (port == ClusterServices.ECHO_PORT) {
             throw new BindException(
                     "TCP port " + port + " is reserved for pings, which the access policy always allows");
         }
-        int bound = tcpPorts.bind(port);
-        netstack.update(config -> config.withListeners(tcpPorts.ports()));
-        return bound;
+        return tcpPorts.bind(port);
     }
 
-    void stopListening(int port) {
-        // One step, or a new listener on the port could inherit the helper's pending connections.
-        netstack.update(config -> {
-            tcpPorts.release(port);
-            return config.withListeners(tcpPorts.ports());
-        });
+    public void stopListening(int port) {
+        // In this order, or a new listener on the port could inherit the helper's pending connections.
+        netstack.update(config -> config.withoutPorts(Set.of(port)));
+        tcpPorts.release(port);
     }
 
     private final class OverlayDatagramSocket extends DatagramSocket {

@@ -2,7 +2,6 @@ package io.wgfabric.peer.internal.socket;
 
 import java.net.BindException;
 import java.security.SecureRandom;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListSet;
 
@@ -36,9 +35,5 @@ final class PortTable {
 
     void release(int port) {
         bound.remove(port);
-    }
-
-    List<Integer> ports() {
-        return List.copyOf(bound);
     }
 }

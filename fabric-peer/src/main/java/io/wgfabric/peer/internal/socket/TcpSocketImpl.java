@@ -1,7 +1,6 @@
 package io.wgfabric.peer.internal.socket;
 
-import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.peer.internal.netstack.ConnectionInfo;
 import io.wgfabric.peer.internal.netstack.Deadline;
 import io.wgfabric.peer.internal.netstack.HelperChannel;
 import io.wgfabric.peer.internal.netstack.Netstack;
@@ -9,10 +8,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.BindException;
-import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.NoRouteToHostException;
 import java.net.SocketAddress;
 import java.net.SocketException;
 import java.net.SocketImpl;
@@ -36,7 +33,7 @@ final class TcpSocketImpl extends SocketImpl {
     private volatile InetAddress localAddress = OverlaySockets.WILDCARD;
     private volatile @Nullable HelperChannel channel;
     private volatile @Nullable ReopeningChannel listener;
-    private volatile Netstack.@Nullable Connection established;
+    private volatile @Nullable ConnectionInfo established;
     private volatile boolean inbound;
     private volatile boolean inputShutDown;
     private volatile boolean outputShutDown;
@@ -68,21 +65,7 @@ final class TcpSocketImpl extends SocketImpl {
         if (localport != 0) {
             throw new BindException("A client socket of a peer cannot choose its local port");
         }
-        if (remote.getPort() == 0) {
-            throw new ConnectException("Cannot connect to port 0");
-        }
-        SocketException first = null;
-        for (InetAddress candidate : sockets.resolve(remote)) {
-            try {
-                setConnection(sockets.netstack()
-                        .connect(new Endpoint(Address.of(candidate), remote.getPort()), deadline, this::setChannel));
-                address = candidate;
-                return;
-            } catch (ConnectException | NoRouteToHostException e) {
-                first = first == null ? e : first;
-            }
-        }
-        throw Objects.requireNonNull(first);
+        setConnection(sockets.connect(remote, /* unframed= */ false, deadline, this::setChannel));
     }
 
     private void setInbound(Netstack.Connection connection) {
@@ -91,11 +74,12 @@ final class TcpSocketImpl extends SocketImpl {
     }
 
     private void setConnection(Netstack.Connection connection) {
-        established = connection;
-        address = connection.remote().getAddress();
-        port = connection.remote().getPort();
-        localport = connection.local().getPort();
-        localAddress = connection.local().getAddress();
+        ConnectionInfo info = connection.info();
+        established = info;
+        address = info.remote().getAddress();
+        port = info.remote().getPort();
+        localport = info.local().getPort();
+        localAddress = info.local().getAddress();
         setChannel(connection.channel());
     }
 

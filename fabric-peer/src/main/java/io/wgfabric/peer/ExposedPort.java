@@ -1,0 +1,78 @@
+package io.wgfabric.peer;
+
+import io.wgfabric.peer.internal.netstack.ConnectionInfo;
+import java.io.Closeable;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A TCP port of the overlay whose connections go to a server on this host. See {@link FabricPeer#expose(int)}.
+ * Thread-safe.
+ */
+public final class ExposedPort implements Closeable {
+    static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(10);
+
+    private static final Duration MAX_DRAIN_TIMEOUT = Duration.ofDays(1);
+
+    private final ExposedPortRegistry registry;
+    private final int port;
+    private final SocketAddress serverAddress;
+
+    ExposedPort(ExposedPortRegistry registry, int port, SocketAddress serverAddress) {
+        this.registry = registry;
+        this.port = port;
+        this.serverAddress = serverAddress;
+    }
+
+    /** Returns the port on the overlay. */
+    public int port() {
+        return port;
+    }
+
+    /**
+     * Returns the address on which the server must listen. Unless you have chosen it, it is a {@link
+     * java.net.UnixDomainSocketAddress}. A closed server leaves its socket file behind, so delete that to bind again.
+     */
+    public SocketAddress serverAddress() {
+        return serverAddress;
+    }
+
+    /**
+     * Returns the caller's address and port on the overlay, such as for an access log. To authorize it, use {@link
+     * FabricPeer#caller(SocketAddress, SocketAddress)}.
+     *
+     * @param remote the remote address of a connection that the server has accepted on this port's Unix socket
+     * @return empty if the connection does not come from the overlay
+     */
+    public Optional<InetSocketAddress> remoteEndpoint(SocketAddress remote) {
+        return ConnectionInfo.ofSocketName(remote.toString()).map(ConnectionInfo::remote);
+    }
+
+    /** Returns the overlay address and port to which the caller has connected. Otherwise like {@link #remoteEndpoint}. */
+    public Optional<InetSocketAddress> localEndpoint(SocketAddress remote) {
+        return ConnectionInfo.ofSocketName(remote.toString()).map(ConnectionInfo::local);
+    }
+
+    /** Calls {@link #close(Duration)} with 10 s. */
+    @Override
+    public void close() {
+        close(DRAIN_TIMEOUT);
+    }
+
+    /**
+     * Refuses new connections, and waits until the server has closed the open ones and their data has reached the callers.
+     * Stop the server first, because an idle connection that it keeps open takes the whole timeout. Idempotent.
+     *
+     * @param timeout from zero to one day; the remaining connections are reset after it
+     * @throws IllegalArgumentException if the timeout is out of range
+     */
+    public void close(Duration timeout) {
+        if (timeout.isNegative() || timeout.compareTo(MAX_DRAIN_TIMEOUT) > 0) {
+            throw new IllegalArgumentException("the timeout must be from zero to one day: " + timeout);
+        }
+        registry.close(List.of(this), timeout);
+    }
+}
