@@ -9,8 +9,12 @@ open module io.wgfabric.peer {
     requires io.netty.codec.socks;
     requires io.netty.common;
     requires io.netty.transport;
+    requires static org.apache.tomcat.embed.core;
 
     exports io.wgfabric.peer;
+    exports io.wgfabric.peer.tomcat;
+    exports io.wgfabric.peer.internal.tomcat to
+            io.wgfabric.spring;
     exports io.wgfabric.peer.internal.netstack to
             io.wgfabric.test;
 }

@@ -70,6 +70,10 @@ public final class FabricPeer implements Closeable {
     private static final Set<FabricPeer> RUNNING = ConcurrentHashMap.newKeySet();
 
     private final UserspaceNode node;
+
+    /** Keeps a socket factory working after a workload has joined again. */
+    private final NodeId initialId;
+
     private final SocketFactory socketFactory;
     private final ServerSocketFactory serverSocketFactory;
     private final PrivateProxies proxies;
@@ -78,6 +82,7 @@ public final class FabricPeer implements Closeable {
 
     private FabricPeer(UserspaceNode node) {
         this.node = node;
+        initialId = id();
         socketFactory = new FabricSocketFactory(node.sockets(), null);
         serverSocketFactory = new FabricServerSocketFactory(node.sockets());
         proxies = new PrivateProxies(node);
@@ -102,10 +107,13 @@ public final class FabricPeer implements Closeable {
         return new Builder(null);
     }
 
-    /** Returns the running peer with the given name, or the only one if that is null. */
+    /** Returns the running peer with the given name or ID, or the only one if that is null. */
     static FabricPeer find(@Nullable String name) throws SocketException {
         List<FabricPeer> peers = RUNNING.stream()
-                .filter(peer -> name == null || peer.name().text().equals(name))
+                .filter(peer -> name == null
+                        || peer.name().text().equals(name)
+                        || peer.id().text().equals(name)
+                        || peer.initialId.text().equals(name))
                 .toList();
         if (peers.size() > 1) {
             throw new SocketException(
@@ -157,6 +165,15 @@ public final class FabricPeer implements Closeable {
      */
     public List<InetAddress> resolve(String host) throws UnknownHostException {
         return node.resolve(host);
+    }
+
+    /**
+     * Returns whether a host belongs to the overlay, for a client that also uses the host's network. That holds for each
+     * name without a dot except {@code localhost}, the names in the cluster's domain and its private upstream domains,
+     * and the addresses in its pools and subnet routes. It does not block, and the host need not exist.
+     */
+    public boolean isOverlayHost(String host) {
+        return node.isOverlayHost(host);
     }
 
     /**

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.util.Properties;
 import javax.net.SocketFactory;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +20,8 @@ import org.jspecify.annotations.Nullable;
 public final class FabricSocketFactory extends SocketFactory {
     private final @Nullable OverlaySockets sockets;
     private final @Nullable String peerName;
+    private final @Nullable InetSocketAddress destination;
+    private final int timeoutMillis;
 
     /** Uses the only running peer in this JVM. Creating a socket fails if there is none or more than one. */
     public FabricSocketFactory() {
@@ -28,19 +31,41 @@ public final class FabricSocketFactory extends SocketFactory {
     /**
      * Uses one of the running peers in this JVM.
      *
-     * @param peerName its node name, or null if there is only one
+     * @param peerName its node name or ID, or null if there is only one
      */
     public FabricSocketFactory(@Nullable String peerName) {
         this(null, peerName);
     }
 
+    /**
+     * For the PostgreSQL JDBC driver, which would ask the host's DNS server for the name before connecting a socket. If
+     * the URL has one host, {@link #createSocket()} therefore returns a connected socket.
+     *
+     * @param settings the driver's connection properties, in which {@code socketFactoryArg} can select the peer
+     */
+    public FabricSocketFactory(Properties settings) {
+        sockets = null;
+        peerName = settings.getProperty("socketFactoryArg");
+        String host = settings.getProperty("PGHOST");
+        destination = host == null || host.contains(",")
+                ? null
+                : InetSocketAddress.createUnresolved(host, Integer.parseInt(settings.getProperty("PGPORT", "5432")));
+        timeoutMillis = Math.multiplyExact(Integer.parseInt(settings.getProperty("connectTimeout", "10")), 1000);
+    }
+
     FabricSocketFactory(@Nullable OverlaySockets sockets, @Nullable String peerName) {
         this.sockets = sockets;
         this.peerName = peerName;
+        destination = null;
+        timeoutMillis = FabricPeer.CONNECT_TIMEOUT_MILLIS;
     }
 
     @Override
     public Socket createSocket() throws IOException {
+        return destination == null ? newSocket() : connect(destination, new InetSocketAddress(0));
+    }
+
+    private Socket newSocket() throws IOException {
         return sockets == null ? FabricPeer.find(peerName).socketFactory().createSocket() : sockets.newSocket();
     }
 
@@ -66,9 +91,9 @@ public final class FabricSocketFactory extends SocketFactory {
     }
 
     private Socket connect(InetSocketAddress remote, InetSocketAddress local) throws IOException {
-        Socket socket = createSocket();
+        Socket socket = newSocket();
         socket.bind(local);
-        socket.connect(remote, FabricPeer.CONNECT_TIMEOUT_MILLIS);
+        socket.connect(remote, timeoutMillis);
         return socket;
     }
 }

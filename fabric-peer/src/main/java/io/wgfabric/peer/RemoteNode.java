@@ -36,6 +36,15 @@ public record RemoteNode(
         this(id, name, nameApproved, tags, Optional.empty(), Set.of());
     }
 
+    /** Returns the tags, owner and groups as an access policy writes them, such as {@code tag:web}. */
+    public Set<String> selectors() {
+        Set<String> selectors = new TreeSet<>();
+        tags.forEach(tag -> selectors.add("tag:" + tag));
+        user.ifPresent(owner -> selectors.add("user:" + owner));
+        groups.forEach(group -> selectors.add("group:" + group));
+        return Collections.unmodifiableSet(selectors);
+    }
+
     static RemoteNode of(CallerResponse.CallingNode node) {
         Set<String> tags = node.tags().stream()
                 .filter(label -> !PolicySelector.isOwnerLabel(label))

@@ -93,7 +93,7 @@ final class DnsResolver {
 
     /** Returns the DNS zone for a netmap. It is built lazily, so a netmap change costs nothing until the next query. */
     @SuppressWarnings("ReferenceEquality")
-    private synchronized DnsZone zone(Netmap netmap) {
+    synchronized DnsZone zone(Netmap netmap) {
         if (zone == null || zoneNetmap != netmap) {
             zone = new DnsZone(netmap);
             zoneNetmap = netmap;

@@ -24,6 +24,7 @@ import org.xbill.DNS.OPTRecord;
 import org.xbill.DNS.Rcode;
 import org.xbill.DNS.Record;
 import org.xbill.DNS.Section;
+import org.xbill.DNS.TextParseException;
 import org.xbill.DNS.Type;
 
 /**
@@ -80,6 +81,20 @@ public final class InProcessResolver {
                             : ": no such node or DNS record; see 'fabric node list'"));
         }
         return addresses;
+    }
+
+    /** Returns whether the cluster or one of its upstream servers is responsible for a name. Sends no query. */
+    public boolean isClusterName(String host, Netmap netmap) {
+        try {
+            Name name = Name.fromString(host, Name.root);
+            DnsZone zone = resolver.zone(netmap);
+            return name.labels() == 2
+                    ? !name.getLabelString(0).equalsIgnoreCase("localhost")
+                    : zone.owns(name) || !zone.upstream(name).isEmpty();
+        } catch (TextParseException e) {
+            // Keeps the name from the host's resolver; resolve() reports the error.
+            return true;
+        }
     }
 
     private Message query(String name, int type, DnsServer.DnsConfig config) throws UnknownHostException {

@@ -43,6 +43,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -253,6 +254,20 @@ public final class UserspaceNode implements Closeable {
         Netmap netmap = host.names()
                 .orElseThrow(() -> new UnknownHostException(name + ": this node has not received its configuration"));
         return resolver.resolve(name, netmap, self().orElseThrow().addresses(), host.exitDns());
+    }
+
+    /** Returns whether a name or an address literal belongs to the cluster. Without a netmap, any might. */
+    public boolean isOverlayHost(String name) {
+        Netmap netmap = host.names().orElse(null);
+        Member self = self().orElse(null);
+        if (netmap == null || self == null) {
+            return true;
+        }
+        InetAddress literal = NetUtil.createInetAddressFromIpAddressString(name);
+        return literal == null
+                ? resolver.isClusterName(name, netmap)
+                : Stream.concat(netmap.pools().stream(), netmap.subnetsOfOthers(self).stream())
+                        .anyMatch(prefix -> prefix.contains(Address.of(literal)));
     }
 
     /** An upstream server may be on the host's network, but a query for the overlay must never go there. */
