@@ -64,6 +64,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
     MeshSettingsCommand.class,
     AccessPolicyCommand.class,
     DnsCommand.class,
+    ServiceCommand.class,
     ApplyCommand.class,
     ApplyCommand.ExportCommand.class,
     ClusterStatusCommand.class,

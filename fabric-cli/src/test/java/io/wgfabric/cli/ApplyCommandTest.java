@@ -139,6 +139,7 @@ class ApplyCommandTest extends ClusterTestBase {
                 reservations: {}
                 nodes: {db-1: {routes: [192.168.7.0/24]}, gw-1: {}}
                 dns: {domain: fabric.internal, records: {db: [10.0.0.98]}}
+                services: {}
                 tokens: []
                 operators: {admin: admin}
                 policy: none

@@ -64,6 +64,9 @@ public interface EmbeddedFabric extends AutoCloseable {
     /** Returns the API for the access policy. */
     PolicyStore policy();
 
+    /** Returns the API for services, which give the replicas of an application one name. */
+    ServiceRegistry services();
+
     /** Returns the audit log and its feed of changes. */
     AuditLog audit();
 

@@ -315,8 +315,7 @@ class EmbeddedFabricTest {
                 new RejectedRequestAuditor(),
                 view -> Bytes.of(new byte[32]),
                 InstantSource.system(),
-                node -> true,
-                Timing.DEFAULT);
+                node -> true);
         NodeName name = new NodeName("worker");
         var token = issue(
                 "named",

@@ -177,7 +177,8 @@ public final class FabricPeer implements Closeable {
     }
 
     /**
-     * Opens a TCP connection to a node, or to a host behind a subnet router.
+     * Opens a TCP connection to a node, a service, or a host behind a subnet router. The replicas of a service are tried
+     * in random order: the next one as soon as one fails or has not answered for half a second. The first to answer wins.
      *
      * @throws UnknownHostException if {@link #resolve} fails
      * @throws java.net.ConnectException if nothing listens on the port
@@ -255,6 +256,33 @@ public final class FabricPeer implements Closeable {
                 new InetSocketAddress(port),
                 server,
                 client -> ProxyProtocolEncoder.encode(client, caller(client).orElse(null)));
+    }
+
+    /**
+     * Makes this peer a replica of a service, so that the service's name resolves to it while it is online. Call it once
+     * the application is ready. It returns when clients know of the replica, within 10 s. The announcement outlasts
+     * outages, but not this peer. A peer can announce up to 8 services. Idempotent.
+     *
+     * @throws IOException if the service does not exist, this node lacks its tag, or no manager confirms the change. The
+     *     announcement then stays pending, and takes effect as soon as it can.
+     * @throws IllegalArgumentException if the name is not a lower-case DNS label
+     */
+    public void announce(String service) throws IOException {
+        node.netstack().requireOpen();
+        node.agent().services().announce(new NodeName(service));
+    }
+
+    /**
+     * Ends an {@linkplain #announce announcement}. Call it before the server stops. It returns within 10 s: when the
+     * online nodes no longer resolve the service to this peer, or have had 3 s to apply the change. Established
+     * connections continue. Idempotent.
+     *
+     * @throws IOException if no manager confirms the change, which then takes effect as soon as it can
+     */
+    public void withdraw(String service) throws IOException {
+        if (!isClosed()) {
+            node.agent().services().withdraw(new NodeName(service));
+        }
     }
 
     /**
@@ -400,14 +428,16 @@ public final class FabricPeer implements Closeable {
     }
 
     /**
-     * {@linkplain ExposedPort#close() Drains} the exposed ports. Then closes all sockets, waits up to 2 s for their data to
-     * be delivered, and stops the helper. The node stays a member, unless it has joined with an ephemeral token or a JWT.
-     * Idempotent.
+     * {@linkplain #withdraw Withdraws} all services and {@linkplain ExposedPort#close() drains} the exposed ports. Then
+     * closes all sockets, waits up to 2 s for their data to be delivered, and stops the helper. The node stays a member,
+     * unless it has joined with an ephemeral token or a JWT. Idempotent.
      */
     @Override
     public void close() throws IOException {
+        node.withdrawServices();
         // The requests in progress may still need to connect.
         exposedPorts.closeAll();
+
         RUNNING.remove(this);
         proxies.close();
         node.close();

@@ -103,6 +103,11 @@ public final class TestFabric implements Closeable {
                 .text();
     }
 
+    /** Creates a service, which the peers with the tag can then {@linkplain FabricPeer#announce announce}. */
+    public void addService(String name, String tag) throws IOException {
+        apply((actor, request) -> manager().services().set(actor, request, new NodeName(name), tag));
+    }
+
     /** Replaces the access policy with the content of a policy file, in YAML or JSON. */
     public void setPolicy(String policy) throws IOException {
         var document = StrictYamlParser.parse(policy.getBytes(StandardCharsets.UTF_8), "policy", "rules");

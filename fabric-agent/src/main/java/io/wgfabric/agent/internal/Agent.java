@@ -4,7 +4,9 @@ import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.internal.desired.RouteConfigFactory;
 import io.wgfabric.agent.internal.gateway.AgentlessDeviceGateway;
 import io.wgfabric.agent.internal.heartbeat.EndpointPublisher;
+import io.wgfabric.agent.internal.heartbeat.ServiceAnnouncer;
 import io.wgfabric.agent.internal.heartbeat.StatusReporter;
+import io.wgfabric.agent.internal.host.Announcements;
 import io.wgfabric.agent.internal.host.HostNetwork;
 import io.wgfabric.agent.internal.keys.KeyRotator;
 import io.wgfabric.agent.internal.membership.CertificateRenewer;
@@ -74,6 +76,7 @@ public final class Agent implements AgentLauncher.RunningAgent {
     private final KeyRotator rotator;
     private final NetmapReceiver receiver;
     private final StatusReporter reporter;
+    private final ServiceAnnouncer services;
     private final PathCoordinator paths;
     private final ReconcileLoop loop;
     private final HostNetwork host;
@@ -109,6 +112,7 @@ public final class Agent implements AgentLauncher.RunningAgent {
         var endpoints = new EndpointPublisher(
                 store.identityStore(), client, networks, routing, paths::reflexiveEndpoints, clock);
         receiver = new NetmapReceiver(identity, netmaps, client, renewer, scheduler::wake);
+        Announcements announcements = host.announcements();
         reporter = new StatusReporter(
                 node,
                 tunnel::description,
@@ -119,8 +123,10 @@ public final class Agent implements AgentLauncher.RunningAgent {
                 gateway,
                 rotator,
                 paths,
+                announcements,
                 executor,
                 clock);
+        services = new ServiceAnnouncer(announcements, client, reporter);
         loop = new ReconcileLoop(
                 store, identity, client, receiver, reporter, rotator, tunnel, host, gateway, networks, routing, paths,
                 scheduler, executor, clock);
@@ -186,6 +192,10 @@ public final class Agent implements AgentLauncher.RunningAgent {
 
     public IdentityStore.Identity identity() {
         return identity;
+    }
+
+    public ServiceAnnouncer services() {
+        return services;
     }
 
     /** Returns the latest verified netmap. Empty until the node is approved. */

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.agent.internal.firewall.DropReason;
 import io.wgfabric.agent.internal.firewall.PacketFilterStatus;
 import io.wgfabric.agent.internal.firewall.SharedPorts;
+import io.wgfabric.agent.internal.host.Announcements;
 import io.wgfabric.agent.internal.host.HostNetwork;
 import io.wgfabric.agent.internal.host.PortSharing;
 import io.wgfabric.agent.internal.system.AgentClock;
@@ -407,6 +408,11 @@ class ReconcileLoopTest {
             run(Step.PACKET_FILTER);
             enforcedRules = netmap.rules();
             return filterStatus;
+        }
+
+        @Override
+        public Announcements announcements() {
+            return Announcements.inMemory();
         }
 
         @Override

@@ -92,6 +92,12 @@ public final class ClusterLimits {
     /** The maximum number of DNS forwarding rules. Each names the upstream servers for one private domain. */
     public static final int MAX_DNS_UPSTREAMS = 16;
 
+    /** The maximum number of services. */
+    public static final int MAX_SERVICES = 1_000;
+
+    /** The maximum number of services that one node can announce. */
+    public static final int MAX_SERVICES_PER_NODE = 8;
+
     /** The maximum number of agentless devices in a cluster. Every gateway has a WireGuard peer entry for each. */
     public static final int MAX_DEVICES = 2_000;
 

@@ -228,6 +228,10 @@ public enum MessageCode {
             "the cluster has reached its limit of %s private domains (domains with their own DNS servers);"
                     + " see 'fabric dns list'"),
     DNS_UPSTREAM_SET("%s at %s"),
+    SERVICE_SET("the nodes with the tag %s"),
+    SERVICE_NOT_FOUND("service %s not found; see 'fabric service list'"),
+    SERVICE_LIMIT_REACHED("the cluster has reached its limit of %s services"),
+    NODE_SERVICES_CHANGED("the services of %s changed from %s to %s"),
     DNS_NAME_BELONGS_TO_NODE("the name %s belongs to node %s"),
     SUFFIX_DOMAIN(", domain %s"),
 
@@ -281,6 +285,9 @@ public enum MessageCode {
     NAME_LOOKS_LIKE_ID("the name %s has the format of a node ID; choose another"),
     NAME_RESERVED_FOR_GATEWAYS("the name %s is reserved; choose another"),
     NAME_USED_BY_DNS_RECORD("the name %s is used by a DNS record; remove it first with 'fabric dns remove %s'"),
+    NAME_USED_BY_SERVICE("the name %s belongs to a service; choose another, or see 'fabric service list'"),
+    NAME_OF_TOKEN_IN_USE("the token is for the name %s, which node %s still has; give replicas a token without a name,"
+            + " or retry once that node is removed or, if it is ephemeral and has used this token, offline"),
     NAME_USED_BY_NODE("the name %s belongs to node %s; choose another with --name, or remove that node first"),
     TAGS_CHANGED("tags changed from %s to %s"),
     REASON_TOO_LONG("the reason must be at most %s characters long"),

@@ -20,6 +20,7 @@ import io.wgfabric.cli.admin.DeclarativeClusterConfig.DnsConfig;
 import io.wgfabric.cli.admin.DeclarativeClusterConfig.MeshConfig;
 import io.wgfabric.cli.admin.DeclarativeClusterConfig.NodeConfig;
 import io.wgfabric.cli.admin.DeclarativeClusterConfig.OperatorConfig;
+import io.wgfabric.cli.admin.DeclarativeClusterConfig.ServiceConfig;
 import io.wgfabric.cli.admin.DeclarativeClusterConfig.TokenConfig;
 import io.wgfabric.cli.output.YamlCodec;
 import io.wgfabric.manager.client.model.NodeInfo;
@@ -91,7 +92,10 @@ final class ConfigChangePlan {
         Optional.ofNullable(file.mesh()).ifPresent(this::planMesh);
         nodes.forEach((name, desired) -> planHub(name, desired, false));
         planRoutes(nodes);
+        // A name can move from a service to a DNS record, or the other way.
+        Optional.ofNullable(file.services()).ifPresent(this::planServiceRemovals);
         Optional.ofNullable(file.dns()).ifPresent(this::planDns);
+        orEmpty(file.services()).forEach(this::planService);
         Optional.ofNullable(file.tokens()).ifPresent(this::planTokens);
         Optional.ofNullable(file.joinRules()).ifPresent(this::planJoinRules);
         Optional.ofNullable(file.operators()).ifPresent(this::planOperators);
@@ -283,6 +287,20 @@ final class ConfigChangePlan {
             }
         });
         additions.forEach(Runnable::run);
+    }
+
+    private void planServiceRemovals(SortedMap<String, ServiceConfig> desired) {
+        live.services.keySet().stream()
+                .filter(name -> !desired.containsKey(name))
+                .forEach(name -> addRequest("- service " + name, api -> api.removeService(name)));
+    }
+
+    private void planService(String name, ServiceConfig desired) {
+        if (!desired.equals(live.services.get(name))) {
+            addRequest(
+                    (live.services.containsKey(name) ? "~" : "+") + " service " + name + ": tag " + desired.tag(),
+                    api -> api.setService(name, desired.tag()));
+        }
     }
 
     private void planDns(DnsConfig desired) {

@@ -19,6 +19,7 @@ import io.wgfabric.cli.admin.DeclarativeClusterConfig.DnsConfig;
 import io.wgfabric.cli.admin.DeclarativeClusterConfig.MeshConfig;
 import io.wgfabric.cli.admin.DeclarativeClusterConfig.NodeConfig;
 import io.wgfabric.cli.admin.DeclarativeClusterConfig.OperatorConfig;
+import io.wgfabric.cli.admin.DeclarativeClusterConfig.ServiceConfig;
 import io.wgfabric.cli.admin.DeclarativeClusterConfig.TokenConfig;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.manager.client.model.AddressAllocationInfo;
@@ -62,6 +63,7 @@ final class CurrentClusterConfig {
     final SortedMap<String, NodeInfo> nodes = new TreeMap<>();
 
     final DnsConfig dns;
+    final SortedMap<String, ServiceConfig> services = new TreeMap<>();
 
     /** The currently valid join tokens by ID, newest first. */
     final Map<String, TokenConfig> tokens = new LinkedHashMap<>();
@@ -102,6 +104,9 @@ final class CurrentClusterConfig {
                 settings.mtu(),
                 settings.presharedKeys());
         dns = dnsConfig(client.getDns().value());
+        client.listServices()
+                .value()
+                .forEach(service -> services.put(service.name().text(), new ServiceConfig(service.tag())));
         List<TokenInfo> allTokens = client.listTokens().value();
         Map<TokenId, String> owners = TokenCommand.ownerNames(client, allTokens);
         allTokens.stream()
@@ -153,7 +158,7 @@ final class CurrentClusterConfig {
                 .sorted(Comparator.comparing(TokenConfig::toString))
                 .toList();
         return new DeclarativeClusterConfig(
-                pools, reservations, mesh, customized, dns, sorted, joinRules, operators, policy, signIn);
+                pools, reservations, mesh, customized, dns, services, sorted, joinRules, operators, policy, signIn);
     }
 
     private NodeConfig nodeConfig(NodeInfo node) {

@@ -49,6 +49,7 @@ import tools.jackson.databind.node.StringNode;
  *
  * @param reservations reserved addresses by node name
  * @param nodes per-node settings; unlisted nodes are left unchanged
+ * @param services services by name
  * @param tokens the currently valid join tokens
  * @param joinRules the rules that admit workloads, in the order in which they are tried
  * @param operators credentials by name
@@ -61,6 +62,7 @@ public record DeclarativeClusterConfig(
         @Nullable MeshConfig mesh,
         @Nullable SortedMap<String, NodeConfig> nodes,
         @Nullable DnsConfig dns,
+        @Nullable SortedMap<String, ServiceConfig> services,
         @Nullable List<TokenConfig> tokens,
         @Nullable List<JoinRule> joinRules,
         @Nullable SortedMap<String, OperatorConfig> operators,
@@ -78,6 +80,9 @@ public record DeclarativeClusterConfig(
         }
         if (nodes != null) {
             nodes.keySet().forEach(NodeName::parse);
+        }
+        if (services != null) {
+            services.keySet().forEach(name -> new NodeName(name).requireUnreserved());
         }
         if (joinRules != null
                 && joinRules.stream().map(JoinRule::name).distinct().count() < joinRules.size()) {
@@ -217,6 +222,9 @@ public record DeclarativeClusterConfig(
                     null);
         }
     }
+
+    /** A service, whose replicas are among the nodes with the tag. */
+    record ServiceConfig(String tag) {}
 
     /** An operator credential. A file may give only its role instead of an object. */
     record OperatorConfig(

@@ -98,6 +98,7 @@ public final class UserspaceDaemon implements Closeable {
     @Override
     public void close() throws IOException {
         try (node) {
+            node.withdrawServices();
             var overlay = new OverlaySocketProvider(node);
             Set<Integer> exposed = proxies.forwardedPorts(overlay);
             node.netstack().drain(exposed, DRAIN_TIMEOUT);

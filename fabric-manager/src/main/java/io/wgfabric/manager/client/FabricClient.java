@@ -8,6 +8,7 @@ import io.wgfabric.api.net.DnsRecord;
 import io.wgfabric.api.net.DnsUpstream;
 import io.wgfabric.api.net.PoolUsage;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.net.ServiceInfo;
 import io.wgfabric.api.node.AddDeviceRequest;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.security.UserInfo;
@@ -240,6 +241,15 @@ public interface FabricClient {
 
     /** Sets the DNS servers of a private domain. An empty list removes the upstream. Admins only. */
     ManagerResponse<DnsResponse> setDnsUpstream(DnsUpstream upstream);
+
+    /** Lists the services with their current replicas, ordered by name. */
+    ManagerResponse<List<ServiceInfo>> listServices();
+
+    /** Creates a service for the nodes with a tag, or changes its tag. */
+    ManagerResponse<ServiceInfo> setService(String name, String tag);
+
+    /** Removes a service. */
+    ManagerResponse<?> removeService(String name);
 
     /** Lists the address pools in allocation order. */
     ManagerResponse<List<PoolUsage>> listPools();

@@ -1,4 +1,4 @@
-// DNS view: records and upstream servers.
+// DNS view: records, services and upstream servers.
 import { byName, get, mutate } from "./api.js";
 import { copyable, copyableList } from "./clipboard.js";
 import { confirmDialog, runAction } from "./dialog.js";
@@ -41,10 +41,12 @@ export function mount(container, context) {
   container.append(...(context.canWrite ? [addRecordForm(context)] : []), rows);
   return {
     async update() {
-      const dns = await get("/v1/dns");
+      const [dns, services] = await Promise.all([get("/v1/dns"), get("/v1/services")]);
       const names = dns.names.sort((a, b) => a.node - b.node || byName(a, b));
       render(rows, table(`DNS records in ${dns.domain}`, ["Name", "Type", "Target", "Actions"], [
         ...dns.upstreams.map((rule) => [rule.domain, "upstream", copyableList(rule.servers), ""]),
+        ...services.items.map((service) => [service.name, "service",
+          `tag:${service.tag}: ${service.replicas.join(", ") || "no healthy replica"}`, ""]),
         ...names.map((row) => [row.node ? () => nodeLink(row.name) : row.name, row.type, () => copyable(row.target),
           context.canWrite && !row.node ? button("Remove", `${row.name} ${row.target}`, () => removeRecord(row.name, context), "danger") : ""]),
       ], "No DNS records."));

@@ -9,7 +9,8 @@ import java.util.List;
  * timing as the first line of each watch stream, and the agent follows it. The constructor checks that the values fit
  * together, and thereby bounds what a manager can ask of an agent.
  *
- * @param failoverHeartbeatInterval the heartbeat interval of a gateway, and of a subnet router that has a standby
+ * @param failoverHeartbeatInterval the heartbeat interval of a gateway, of a subnet router that has a standby, and of a
+ *     replica of a service
  * @param heartbeatInterval the heartbeat interval of any other node, unless its manager probes it
  * @param activeHeartbeatInterval the longest heartbeat interval of a probed node that has tunnels to report
  * @param idleHeartbeatInterval the longest heartbeat interval of a probed node without an active tunnel. A second
@@ -53,6 +54,12 @@ public record Timing(
 
     /** The longest time for which a manager defers a netmap update to an idle node. */
     public static final Duration MAX_UPDATE_DELAY = Duration.ofSeconds(10);
+
+    /**
+     * The cluster size from which a new netmap is reported at least one heartbeat later. Every node reports the same
+     * change, and the managers should deliver it to all of them first.
+     */
+    public static final int DELAY_REPORTS_FROM = 50;
 
     /** The number of nodes from which idle ones are probed less often, and all report less often to a second manager. */
     public static final int LARGE_CLUSTER = 500;

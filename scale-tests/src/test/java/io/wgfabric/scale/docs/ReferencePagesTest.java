@@ -108,6 +108,8 @@ final class ReferencePagesTest {
                         entry("DNS records", ClusterLimits.MAX_DNS_RECORDS),
                         entry("Characters in all DNS", ClusterLimits.MAX_DNS_CHARACTERS),
                         entry("Domains with upstream", ClusterLimits.MAX_DNS_UPSTREAMS),
+                        entry("Services in a cluster", ClusterLimits.MAX_SERVICES),
+                        entry("Services that one node", ClusterLimits.MAX_SERVICES_PER_NODE),
                         entry("Audit entries", ClusterLimits.MAX_AUDIT_ENTRIES),
                         entry("Audit entries for automatic", ClusterLimits.MAX_ROUTINE_AUDIT_ENTRIES),
                         entry("Policy versions", ClusterLimits.MAX_POLICY_VERSIONS),

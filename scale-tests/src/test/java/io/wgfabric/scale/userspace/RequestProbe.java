@@ -17,7 +17,8 @@ import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
 
 /**
- * Makes single requests: {@code tcp HOST PORT}, {@code udp ADDRESS PORT}, {@code resolve NAME} and {@code exit-node
+ * Makes single requests: {@code service NAME PORT}, which tries all addresses,
+ * {@code tcp HOST PORT}, {@code udp ADDRESS PORT}, {@code resolve NAME} and {@code exit-node
  * NAME|off}. The result is {@code ok}, a list of addresses, {@code refused}, {@code silent}, {@code unroutable} or {@code
  * unknown}.
  */
@@ -33,6 +34,7 @@ public final class RequestProbe extends Probe {
         try {
             switch (words[0]) {
                 case "tcp" -> connect(target(words));
+                case "service" -> connect(InetSocketAddress.createUnresolved(words[1], Integer.parseInt(words[2])));
                 case "udp" -> exchange(target(words));
                 case "exit-node" -> selectExitNode(words[1]);
                 case "resolve" -> {

@@ -1,5 +1,6 @@
 package io.wgfabric.agent.internal.dns;
 
+import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.internal.state.DnsSettings;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.DnsRecord;
@@ -8,6 +9,7 @@ import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -16,6 +18,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +38,9 @@ final class DnsZone {
     /** The maximum length of one string in a TXT record (RFC 1035 section 3.3). */
     private static final int MAX_STRING_LENGTH = 255;
 
+    /** The most replicas in one answer, so that it fits a UDP response of 512 bytes. */
+    private static final int MAX_REPLICAS = 8;
+
     private static final Name ARPA = absolute("arpa");
 
     private final Netmap netmap;
@@ -50,6 +56,7 @@ final class DnsZone {
     private final Map<Address, Member> nodesByAddress = new HashMap<>();
 
     private final Map<Name, List<Endpoint>> upstreams = new HashMap<>();
+    private final Set<Name> services = new HashSet<>();
     private final List<Name> apexes;
 
     DnsZone(Netmap netmap) {
@@ -63,6 +70,11 @@ final class DnsZone {
             member.addresses().forEach(address -> nodesByAddress.put(address, member));
             if (OverlayNames.isPublished(member)) {
                 nodesByName.put(member.name().text(), member);
+            }
+            for (NodeName service : member.services()) {
+                Name name = qualify(service.text());
+                services.add(name);
+                member.addresses().forEach(address -> add(addressRecord(name, address)));
             }
         }
         OverlayNames.records(netmap).forEach(this::addCustom);
@@ -156,18 +168,27 @@ final class DnsZone {
             return Stream.concat(Stream.of(alias.withName(name)), addresses).toList();
         }
         // A CNAME must be the only record for its name, so flatten it if there are others.
-        return visible.stream()
+        List<Record> answer = visible.stream()
                 .flatMap(record ->
                         record instanceof CNAMERecord alias ? recordsOf(alias.getTarget()).stream() : Stream.of(record))
                 .filter(record -> record.getType() == type)
                 .map(record -> record.withName(name))
                 .toList();
+        return services.contains(owner) ? sample(answer) : answer;
+    }
+
+    /** Returns replicas in random order, which spreads the clients over them. */
+    private static List<Record> sample(List<Record> replicas) {
+        List<Record> shuffled = new ArrayList<>(replicas);
+        Collections.shuffle(shuffled, ThreadLocalRandom.current());
+        return shuffled.stream().limit(MAX_REPLICAS).toList();
     }
 
     /** Returns whether a name has records, and they refer to nothing outside this netmap. A spoke's omits nodes. */
     boolean isComplete(Name name) {
         Name owner = ownerOf(name);
         return exists(owner)
+                && !services.contains(owner)
                 && recordsOf(owner).stream()
                         .map(DnsZone::targetOf)
                         .allMatch(target -> target == null || exists(target));

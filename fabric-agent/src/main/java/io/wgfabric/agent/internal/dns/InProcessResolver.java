@@ -78,7 +78,8 @@ public final class InProcessResolver {
             throw new UnknownHostException(host
                     + (first.getRcode() == Rcode.SERVFAIL
                             ? ": no response from the cluster's DNS servers"
-                            : ": no such node or DNS record; see 'fabric node list'"));
+                            : ": no such node or DNS record, and no service with a healthy replica;"
+                                    + " see 'fabric node list' and 'fabric service list'"));
         }
         return addresses;
     }

@@ -5,10 +5,12 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.DnsRecord;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SplittableRandom;
 import java.util.stream.Stream;
 
 /** Selects the names and addresses of a netmap that the hosts file and the DNS server publish. */
@@ -30,11 +32,24 @@ final class OverlayNames {
             names.merge(
                     record.name().text(),
                     address == null ? nodes.getOrDefault(record.target(), List.of()) : List.of(address),
-                    (first, second) ->
-                            Stream.concat(first.stream(), second.stream()).toList());
+                    OverlayNames::concat);
+        }
+        // A spoke does not know all replicas, so it leaves services to the DNS servers of the hubs.
+        if (netmap.spoke() == null) {
+            // Programs use the first entry, so each client gets an order of its own.
+            Comparator<Member> order = Comparator.comparingLong(
+                    replica -> new SplittableRandom((client + " " + replica.id()).hashCode()).nextLong());
+            for (Member replica : netmap.replicas().stream().sorted(order).toList()) {
+                replica.services()
+                        .forEach(service -> names.merge(service.text(), replica.addresses(), OverlayNames::concat));
+            }
         }
         names.replaceAll((name, addresses) -> usable(netmap, addresses, client));
         return names;
+    }
+
+    private static List<Address> concat(List<Address> first, List<Address> second) {
+        return Stream.concat(first.stream(), second.stream()).toList();
     }
 
     /** Returns false for a node that joined before its name was reserved. A node's own ID is its default name. */

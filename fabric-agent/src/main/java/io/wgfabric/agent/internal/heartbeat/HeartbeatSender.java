@@ -44,8 +44,8 @@ public final class HeartbeatSender {
         boolean asksForSparse = isLarge && quiet;
         Heartbeat heartbeat = status.toBuilder().sparseProbes(asksForSparse).build();
         ControlPlaneException outage = client.streamConnectFailure();
-        // A router that missed a few heartbeats would lose its routes, and there are few routers.
-        boolean canWait = heartbeat.forwarding() == null;
+        // A router or replica that missed a few heartbeats would lose its traffic, and there are few of them.
+        boolean canWait = !heartbeat.canFailOver();
         if (outage != null && canWait) {
             throw outage;
         }

@@ -15,12 +15,6 @@ public final class IdleHeartbeatSuppressor {
     /** Every Nth heartbeat is also sent to a second manager. The first might misreport this node's state. */
     private static final int COPY_PERIOD = 3;
 
-    /**
-     * The cluster size from which a new netmap is reported at least one heartbeat later. Every node reports the same change, and
-     * the managers should deliver it to all of them first.
-     */
-    static final int DELAY_REPORTS_FROM = 50;
-
     private final Supplier<Timing> timing;
 
     /** The number of heartbeats so far, including skipped ones. */
@@ -85,7 +79,7 @@ public final class IdleHeartbeatSuppressor {
         Heartbeat current = status.get();
         if (!lastStatus.equals(current)) {
             if ((netmapReportDue > 0 && skipped >= netmapReportDue)
-                    || clusterSize < DELAY_REPORTS_FROM
+                    || clusterSize < Timing.DELAY_REPORTS_FROM
                     || !lastStatus.equalsIgnoringNetmap(current)) {
                 return false;
             }

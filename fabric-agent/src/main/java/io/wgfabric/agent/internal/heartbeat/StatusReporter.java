@@ -2,6 +2,7 @@ package io.wgfabric.agent.internal.heartbeat;
 
 import io.wgfabric.agent.internal.firewall.PacketFilterStatus;
 import io.wgfabric.agent.internal.gateway.AgentlessDeviceGateway;
+import io.wgfabric.agent.internal.host.Announcements;
 import io.wgfabric.agent.internal.keys.KeyRotator;
 import io.wgfabric.agent.internal.membership.CertificateRenewer;
 import io.wgfabric.agent.internal.metrics.PeerStatusSampler;
@@ -12,6 +13,7 @@ import io.wgfabric.agent.internal.system.DaemonThreads;
 import io.wgfabric.agent.internal.system.OperatingSystem;
 import io.wgfabric.api.ApiProblemType;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.internal.net.TunnelStatus;
@@ -77,6 +79,7 @@ public final class StatusReporter {
     private final AgentlessDeviceGateway gateway;
     private final KeyRotator rotator;
     private final PathCoordinator paths;
+    private final Announcements announcements;
     private final ScheduledExecutorService executor;
     private final InstantSource clock;
     private final Instant startedAt;
@@ -116,6 +119,7 @@ public final class StatusReporter {
             AgentlessDeviceGateway gateway,
             KeyRotator rotator,
             PathCoordinator paths,
+            Announcements announcements,
             ScheduledExecutorService executor,
             InstantSource clock) {
         this.node = node;
@@ -127,6 +131,7 @@ public final class StatusReporter {
         this.gateway = gateway;
         this.rotator = rotator;
         this.paths = paths;
+        this.announcements = announcements;
         this.executor = executor;
         this.clock = clock;
         startedAt = clock.instant();
@@ -170,6 +175,24 @@ public final class StatusReporter {
         } else if (signIn != null) {
             executor.execute(this::heartbeatNow);
         }
+    }
+
+    /** Sends a heartbeat without waiting for the next interval. */
+    void reportNow() {
+        executor.execute(() -> attempt(this::send));
+    }
+
+    /** Returns the services of which the netmap lists this node as a replica. */
+    List<NodeName> listedServices() {
+        Netmap.Member self = receiver.self();
+        return self == null ? List.of() : self.services();
+    }
+
+    /** Returns whether this node sends heartbeats at the interval for failover. */
+    private boolean canFailOver() {
+        return monitoring != null
+                || !announcements.services().isEmpty()
+                || !listedServices().isEmpty();
     }
 
     public DataPlaneHealth health() {
@@ -220,15 +243,20 @@ public final class StatusReporter {
         status = current;
         if (gateway.isMissingKeys() && newlyApplied) {
             executor.execute(this::heartbeatNow);
-        } else if (newlyConverged || (newlyApplied && previous != null && isAwaitedByOperator(previous, netmap))) {
-            executor.execute(() -> attempt(this::send));
+        } else if (newlyConverged || (newlyApplied && previous != null && isAwaited(previous, netmap))) {
+            reportNow();
         }
     }
 
-    /** The CLI waits for removals and policies. The nodes of a large cluster must not all confirm them at the same time. */
-    private boolean isAwaitedByOperator(Netmap before, Netmap after) {
-        return client.clusterSize() < IdleHeartbeatSuppressor.DELAY_REPORTS_FROM
-                && (after.members().size() < before.members().size() || !Objects.equals(before.rules(), after.rules()));
+    /**
+     * The CLI waits for removals and policies, and a replica for its announcement. The nodes of a large cluster must not
+     * all confirm them at the same time.
+     */
+    private boolean isAwaited(Netmap before, Netmap after) {
+        return client.clusterSize() < Timing.DELAY_REPORTS_FROM
+                && (after.members().size() < before.members().size()
+                        || !Objects.equals(before.rules(), after.rules())
+                        || !before.replicas().equals(after.replicas()));
     }
 
     /** Sets the error of the last reconcile pass, or null. The first of a series of errors is reported at once. */
@@ -236,7 +264,7 @@ public final class StatusReporter {
         boolean isFirst = passError == null && error != null;
         passError = error;
         if (isFirst && lastContact != null && !executor.isShutdown()) {
-            executor.execute(() -> attempt(this::send));
+            reportNow();
         }
     }
 
@@ -348,7 +376,7 @@ public final class StatusReporter {
         } catch (RuntimeException | IOException e) {
             LOGGER.log(Level.WARNING, "Heartbeat failed unexpectedly", e);
         }
-        if (monitoring != null && !receiver.isExcluded()) {
+        if (canFailOver() && !receiver.isExcluded()) {
             scheduleHeartbeat(receiver.timing().failoverHeartbeatInterval());
         }
     }
@@ -400,7 +428,7 @@ public final class StatusReporter {
     /** Returns whether this node may skip heartbeats. */
     private boolean canIdle() {
         Netmap.Member self = receiver.self();
-        return self != null && monitoring == null && !gateway.isMissingKeys();
+        return self != null && !canFailOver() && !gateway.isMissingKeys();
     }
 
     /** Builds a heartbeat without the traffic counters and tunnel reports. Used to detect status changes. */
@@ -448,6 +476,7 @@ public final class StatusReporter {
                 .reconcileError(reconcileError())
                 .declinedRoutes(filter.declinedRoutes())
                 .os(OperatingSystem.NAME)
+                .services(announcements.services())
                 .build();
     }
 

@@ -57,4 +57,7 @@ public interface HostNetwork {
 
     /** Pings an overlay address once, and returns whether it answered within 2 s. Thread-safe. */
     boolean ping(Address address);
+
+    /** Returns the services that are announced on this stack. An agent calls it once, when it starts. */
+    Announcements announcements();
 }

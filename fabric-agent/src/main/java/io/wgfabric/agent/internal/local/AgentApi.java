@@ -2,6 +2,7 @@ package io.wgfabric.agent.internal.local;
 
 import io.wgfabric.agent.internal.Agent;
 import io.wgfabric.agent.internal.host.TunnelView;
+import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.local.LocalApiMethod;
@@ -48,6 +49,14 @@ public final class AgentApi {
         server.register(LocalApiMethod.RELOAD_SETTINGS, (argument, connection) -> {
             agent.refreshSignIn();
             reloadSettings(agent);
+            return Optional.of("");
+        });
+        server.register(LocalApiMethod.ANNOUNCE_SERVICE, (service, connection) -> {
+            agent.services().announce(new NodeName(service));
+            return Optional.of("");
+        });
+        server.register(LocalApiMethod.WITHDRAW_SERVICE, (service, connection) -> {
+            agent.services().withdraw(new NodeName(service));
             return Optional.of("");
         });
         server.register(LocalApiMethod.GET_AGENT_STATE, (argument, connection) -> json(agent.state()));

@@ -2,6 +2,8 @@ package io.wgfabric.agent.internal.local;
 
 import io.wgfabric.agent.internal.AgentState;
 import io.wgfabric.agent.internal.host.TunnelView;
+import io.wgfabric.agent.internal.settings.HostSettingsStore;
+import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.protocol.internal.codec.Json;
@@ -12,6 +14,7 @@ import io.wgfabric.protocol.internal.storage.IdentityStore;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -116,6 +119,21 @@ public final class AgentApiClient {
             var unused = call(LocalApiMethod.RELOAD_SETTINGS, "", LONG_TIMEOUT);
         } catch (IOException e) {
             throw new IOException("the setting is saved, but the agent has not applied it: " + e.getMessage(), e);
+        }
+    }
+
+    /** Announces a service, and waits until clients resolve this node. */
+    public void announce(NodeName service) throws IOException {
+        if (call(LocalApiMethod.ANNOUNCE_SERVICE, service.text(), LONG_TIMEOUT).isEmpty()) {
+            throw new IOException("cannot announce " + service + ": " + stoppedWarning(store.identity()));
+        }
+    }
+
+    /** Withdraws a service, and waits until clients no longer resolve this node, unless the agent is stopped. */
+    public void withdraw(NodeName service) throws IOException {
+        if (call(LocalApiMethod.WITHDRAW_SERVICE, service.text(), LONG_TIMEOUT).isEmpty()
+                && !store.identity().runsInUserspace()) {
+            new HostSettingsStore(store).announcements().removeAll(List.of(service));
         }
     }
 

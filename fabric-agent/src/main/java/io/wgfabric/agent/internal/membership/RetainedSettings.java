@@ -25,6 +25,7 @@ public final class RetainedSettings {
             NodeDataFileName.ROUTES_WITHOUT_SNAT,
             NodeDataFileName.DECLINED_ROUTES,
             NodeDataFileName.DNS,
+            NodeDataFileName.SERVICES,
             NodeDataFileName.LISTENERS);
 
     private final Map<NodeDataFileName, byte[]> contents;

@@ -15,6 +15,7 @@ import io.wgfabric.agent.internal.firewall.PacketFilterConfigFactory;
 import io.wgfabric.agent.internal.firewall.PacketFilterStatus;
 import io.wgfabric.agent.internal.firewall.PortSharingRules;
 import io.wgfabric.agent.internal.firewall.SharedPorts;
+import io.wgfabric.agent.internal.host.Announcements;
 import io.wgfabric.agent.internal.host.HostNetwork;
 import io.wgfabric.agent.internal.host.PingProber;
 import io.wgfabric.agent.internal.host.PortSharing;
@@ -256,5 +257,10 @@ public final class HostConfigurator implements HostNetwork {
         }
         lastRestricted = allowed.equals(requested) ? null : requested;
         return allowed;
+    }
+
+    @Override
+    public Announcements announcements() {
+        return settings.announcements();
     }
 }

@@ -1,8 +1,10 @@
 package io.wgfabric.agent.internal.settings;
 
 import io.wgfabric.agent.internal.firewall.ForwardingConfigurator;
+import io.wgfabric.agent.internal.host.Announcements;
 import io.wgfabric.agent.internal.paths.PathReport;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
@@ -36,6 +38,8 @@ public final class HostSettingsStore implements PathReport.Store {
     private record RouteList(List<Prefix> routes) {}
 
     private record DnsSetting(boolean enabled) {}
+
+    private record ServiceList(String bootId, List<NodeName> services) {}
 
     /**
      * The IP forwarding sysctls that the agent has enabled. Valid only for the system boot whose ID is
@@ -127,6 +131,21 @@ public final class HostSettingsStore implements PathReport.Store {
     @Override
     public void savePathReport(PathReport report) throws IOException {
         directory.write(NodeDataFileName.PATHS, report);
+    }
+
+    /**
+     * Returns the services that have been announced since the host booted, because their applications outlive a restart
+     * of the agent. An unreadable file counts as missing.
+     */
+    public Announcements announcements() {
+        Announcements.Store store =
+                services -> directory.write(NodeDataFileName.SERVICES, new ServiceList(boot(), services));
+        try {
+            ServiceList saved = directory.read(NodeDataFileName.SERVICES, ServiceList.class);
+            return new Announcements(saved.bootId().equals(boot()) ? saved.services() : List.of(), store);
+        } catch (IOException e) {
+            return new Announcements(List.of(), store);
+        }
     }
 
     public ForwardingConfigurator.StateStore forwarding() {

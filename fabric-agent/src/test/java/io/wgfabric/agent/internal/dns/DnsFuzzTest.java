@@ -71,6 +71,7 @@ final class DnsFuzzTest extends FuzzTestBase implements DnsServer.HostNames {
                 null,
                 TestFixtures.prefixes("192.168." + number + ".0/24"),
                 null,
+                null,
                 null);
     }
 

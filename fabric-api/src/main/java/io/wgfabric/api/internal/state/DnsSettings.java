@@ -5,18 +5,27 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.internal.DomainFormat;
 import io.wgfabric.api.net.DnsRecord;
 import io.wgfabric.api.net.DnsUpstream;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The DNS settings of a cluster: its domain, custom records and upstream servers. Immutable.
+ * The DNS settings of a cluster: its domain, custom records, upstream servers and services. Immutable.
  *
  * @param domain the suffix of every name: lower case, at most 128 characters, without a leading or trailing dot
  * @param records the custom records, in the order in which they were added
  * @param upstreams the private domains whose queries are forwarded to their own DNS servers
+ * @param services the tag of each service. A netmap omits them, because its members list their services
  */
-public record DnsSettings(String domain, List<DnsRecord> records, List<DnsUpstream> upstreams) {
+public record DnsSettings(
+        String domain,
+        List<DnsRecord> records,
+        List<DnsUpstream> upstreams,
+        @Nullable SortedMap<NodeName, String> services) {
 
     /** The default settings, with the domain {@code fabric.internal}, whose TLD is reserved for private use. */
     public static final DnsSettings DEFAULT = new DnsSettings("fabric.internal", List.of(), List.of());
@@ -25,6 +34,29 @@ public record DnsSettings(String domain, List<DnsRecord> records, List<DnsUpstre
         DomainFormat.requireDomain(domain);
         records = List.copyOf(records);
         upstreams = List.copyOf(upstreams);
+        // An empty map is omitted from the JSON.
+        services = services == null || services.isEmpty()
+                ? null
+                : Collections.unmodifiableSortedMap(new TreeMap<>(services));
+    }
+
+    public DnsSettings(String domain, List<DnsRecord> records, List<DnsUpstream> upstreams) {
+        this(domain, records, upstreams, null);
+    }
+
+    @Override
+    public SortedMap<NodeName, String> services() {
+        return services == null ? Collections.emptySortedMap() : services;
+    }
+
+    public DnsSettings withServices(SortedMap<NodeName, String> tags) {
+        return new DnsSettings(domain, records, upstreams, tags);
+    }
+
+    /** Returns whether a node may be a replica: the service exists, and the node is active and has its tag. */
+    public boolean isEligible(Node node, NodeName service) {
+        String tag = services().get(service);
+        return tag != null && node.isActive() && node.tags().contains(tag);
     }
 
     /**
@@ -46,6 +78,6 @@ public record DnsSettings(String domain, List<DnsRecord> records, List<DnsUpstre
         List<DnsUpstream> updated = Stream.concat(others, Stream.of(upstream))
                 .filter(entry -> !entry.servers().isEmpty())
                 .toList();
-        return new DnsSettings(domain, records, updated);
+        return new DnsSettings(domain, records, updated, services);
     }
 }

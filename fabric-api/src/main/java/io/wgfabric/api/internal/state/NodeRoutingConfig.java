@@ -1,13 +1,15 @@
 package io.wgfabric.api.internal.state;
 
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.net.Prefix;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's settings for forwarding traffic. They cover its roles as hub, subnet router and gateway. Immutable.
+ * A node's settings for forwarding traffic. They cover its roles as hub, subnet router, gateway and replica of a
+ * service. Immutable.
  *
  * @param hub whether the node forwards traffic between nodes that have no tunnel to each other; null for the default, which is
  *     true for a manager and false for a peer
@@ -18,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param gateway for a device, its current gateway; for a gateway, its own ID; otherwise null
  * @param bypassed whether spokes avoid this hub because its agent is unresponsive
  * @param tunnel the options of an imported device; null for the defaults
+ * @param services the services whose names currently resolve to the node, sorted
  */
 public record NodeRoutingConfig(
         @Nullable Boolean hub,
@@ -26,14 +29,19 @@ public record NodeRoutingConfig(
         List<Prefix> standby,
         @Nullable NodeId gateway,
         boolean bypassed,
-        @Nullable DeviceTunnelOptions tunnel) {
+        @Nullable DeviceTunnelOptions tunnel,
+        @Nullable List<NodeName> services) {
     /** The default routing configuration. It has no routes and no explicit hub setting. */
     public static final NodeRoutingConfig NONE =
-            new NodeRoutingConfig(null, List.of(), List.of(), List.of(), null, false, null);
+            new NodeRoutingConfig(null, List.of(), List.of(), List.of(), null, false, null, null);
 
     public NodeRoutingConfig {
         advertised = List.copyOf(advertised);
         approved = List.copyOf(approved);
+        // An empty list is omitted from the JSON.
+        services = services == null || services.isEmpty()
+                ? null
+                : services.stream().distinct().sorted().toList();
         standby = approved.stream().filter(standby::contains).toList();
         if (advertised.size() > ClusterLimits.MAX_ROUTES || approved.size() > ClusterLimits.MAX_ROUTES) {
             throw new IllegalArgumentException(
@@ -52,32 +60,48 @@ public record NodeRoutingConfig(
         List<Prefix> standbyRoutes = approved.stream()
                 .filter(candidate -> candidate.equals(route) ? !active : !activeBefore.contains(candidate))
                 .toList();
-        return new NodeRoutingConfig(hub, advertised, approved, standbyRoutes, gateway, bypassed, tunnel);
+        return new NodeRoutingConfig(hub, advertised, approved, standbyRoutes, gateway, bypassed, tunnel, services);
     }
 
     public NodeRoutingConfig withGateway(@Nullable NodeId node) {
-        return new NodeRoutingConfig(hub, advertised, approved, standby, node, bypassed, tunnel);
+        return new NodeRoutingConfig(hub, advertised, approved, standby, node, bypassed, tunnel, services);
     }
 
     public NodeRoutingConfig withTunnel(@Nullable DeviceTunnelOptions options) {
-        return new NodeRoutingConfig(hub, advertised, approved, standby, gateway, bypassed, options);
+        return new NodeRoutingConfig(hub, advertised, approved, standby, gateway, bypassed, options, services);
     }
 
     public NodeRoutingConfig withBypassed(boolean newBypassed) {
-        return new NodeRoutingConfig(hub, advertised, approved, standby, gateway, newBypassed, tunnel);
+        return new NodeRoutingConfig(hub, advertised, approved, standby, gateway, newBypassed, tunnel, services);
     }
 
     public NodeRoutingConfig withHub(boolean newHub) {
-        return new NodeRoutingConfig(newHub, advertised, approved, standby, gateway, bypassed, tunnel);
+        return new NodeRoutingConfig(newHub, advertised, approved, standby, gateway, bypassed, tunnel, services);
     }
 
     /** Returns a copy with the given advertised routes. Routes that are no longer advertised lose their approval. */
     public NodeRoutingConfig withAdvertised(List<Prefix> routes) {
         return new NodeRoutingConfig(
-                hub, routes, approved.stream().filter(routes::contains).toList(), standby, gateway, bypassed, tunnel);
+                hub,
+                routes,
+                approved.stream().filter(routes::contains).toList(),
+                standby,
+                gateway,
+                bypassed,
+                tunnel,
+                services);
     }
 
     public NodeRoutingConfig withApproved(List<Prefix> routes) {
-        return new NodeRoutingConfig(hub, advertised, routes, standby, gateway, bypassed, tunnel);
+        return new NodeRoutingConfig(hub, advertised, routes, standby, gateway, bypassed, tunnel, services);
+    }
+
+    @Override
+    public List<NodeName> services() {
+        return services == null ? List.of() : services;
+    }
+
+    public NodeRoutingConfig withServices(List<NodeName> names) {
+        return new NodeRoutingConfig(hub, advertised, approved, standby, gateway, bypassed, tunnel, names);
     }
 }

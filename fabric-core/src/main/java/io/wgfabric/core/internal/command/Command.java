@@ -404,4 +404,19 @@ public sealed interface Command {
 
     /** A command that only the cluster itself submits.  */
     non-sealed interface Internal extends Command {}
+
+    /** Creates a service, or changes its tag. */
+    record SetService(NodeName name, String tag) implements Command {
+        public SetService {
+            Objects.requireNonNull(name);
+            Objects.requireNonNull(tag);
+        }
+    }
+
+    /** Removes a service. No node can choose its name afterwards. */
+    record RemoveService(NodeName name) implements Command {
+        public RemoveService {
+            Objects.requireNonNull(name);
+        }
+    }
 }

@@ -70,6 +70,9 @@ public sealed interface Event {
 
     record DnsChanged(DnsSettings dns) implements Event {}
 
+    /** A service was created, changed or removed. */
+    record ServiceChanged(NodeName name) implements Event {}
+
     record IdentityProviderSet() implements Event {}
 
     record UserChanged(String user) implements Event {}

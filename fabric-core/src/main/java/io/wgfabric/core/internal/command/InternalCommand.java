@@ -509,4 +509,16 @@ public sealed interface InternalCommand extends Command.Internal {
             Objects.requireNonNull(time);
         }
     }
+
+    /** Lists a node as a replica of exactly these services, as far as it is eligible. */
+    record SetNodeServices(NodeId node, List<NodeName> services) implements InternalCommand {
+        public SetNodeServices {
+            Objects.requireNonNull(node);
+            services = List.copyOf(services);
+            if (services.size() > ClusterLimits.MAX_SERVICES_PER_NODE) {
+                throw new IllegalArgumentException(
+                        "a node can have at most " + ClusterLimits.MAX_SERVICES_PER_NODE + " services");
+            }
+        }
+    }
 }

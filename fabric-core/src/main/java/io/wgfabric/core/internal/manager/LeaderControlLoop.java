@@ -32,6 +32,7 @@ public final class LeaderControlLoop {
     private final SigningKeyController signingKeys;
     private final NodeKeyRotationController keyRotations;
     private final RouteFailoverController failover;
+    private final ServiceReplicaController replicas;
     private final NodeExpiryController expiry;
 
     /** Creates the control loop. The presence tracker's clock measures elapsed time; {@code clock} dates commands. */
@@ -44,18 +45,20 @@ public final class LeaderControlLoop {
         this.signingKeys = new SigningKeyController(submitter, clock);
         this.keyRotations = new NodeKeyRotationController(submitter, presence);
         this.failover = new RouteFailoverController(submitter, presence);
+        this.replicas = new ServiceReplicaController(submitter, presence);
         this.expiry = new NodeExpiryController(submitter, presence);
     }
 
     /**
      * Returns whether nodes need to send heartbeats more often. True during a key rotation, and whenever the cluster
-     * has a subnet router or gateway that could fail over.
+     * has a subnet router, gateway or service that could fail over.
      */
     public static boolean needsFastHeartbeats(FabricStateView view) {
-        return view.nodes().stream()
-                .anyMatch(node -> node.rotation() != null
-                        || node.isGateway()
-                        || !node.routing().approved().isEmpty());
+        return ServiceReplicaController.hasServices(view)
+                || view.nodes().stream()
+                        .anyMatch(node -> node.rotation() != null
+                                || node.isGateway()
+                                || !node.routing().approved().isEmpty());
     }
 
     /** Runs each controller once if this manager is the Raft leader. Never blocks on the network. */
@@ -73,6 +76,7 @@ public final class LeaderControlLoop {
         signingKeys.reconcile(view);
         keyRotations.startDue(view);
         failover.reconcile(view);
+        replicas.reconcile(view);
         for (Node node : view.nodes()) {
             keyRotations.advance(view, node);
             expiry.reconcile(view, node);

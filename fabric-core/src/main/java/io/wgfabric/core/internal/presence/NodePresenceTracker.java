@@ -290,7 +290,7 @@ public final class NodePresenceTracker {
         }
         // A needless failover does less harm than a late one, so an overload does not delay it.
         boolean canFailOver =
-                last(node).filter(last -> last.heartbeat().forwarding() != null).isPresent();
+                last(node).filter(last -> last.heartbeat().canFailOver()).isPresent();
         boolean isExcused = pauses.covers(deadline, now) || (!canFailOver && overloads.covers(deadline, now));
         return !isExcused || !now.isBefore(since.plus(OverloadWindow.MAX_EXCUSED_SILENCE));
     }
@@ -350,7 +350,7 @@ public final class NodePresenceTracker {
                     ? timing.offlineAfter().plus(Timing.slack(clusterSize))
                     : timing.longestDeadline(clusterSize);
         }
-        if (last.heartbeat().forwarding() != null) {
+        if (last.heartbeat().canFailOver()) {
             return timing.failoverAfter();
         }
         if (last.isSparse()) {

@@ -18,6 +18,7 @@ import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.Ipam;
 import io.wgfabric.core.Membership;
 import io.wgfabric.core.PolicyStore;
+import io.wgfabric.core.ServiceRegistry;
 import io.wgfabric.core.Tenant;
 import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.UserDirectory;
@@ -32,7 +33,6 @@ import io.wgfabric.core.internal.manager.ClusterKeyring;
 import io.wgfabric.core.internal.manager.NetmapPublisher;
 import io.wgfabric.core.internal.manager.RejectedRequestAuditor;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.crypto.SecretCipher;
 import java.security.SecureRandom;
@@ -87,14 +87,7 @@ public final class DefaultEmbeddedFabric implements EmbeddedFabric {
         NetmapPublisher netmaps = NetmapPublisher.of(fabric, keyring);
         RejectedRequestAuditor rejections = new RejectedRequestAuditor();
         NodeJoinService admission = new NodeJoinService(
-                fabric,
-                keyring,
-                netmaps,
-                rejections,
-                view -> sealingKey,
-                fabric.clock(),
-                node -> false,
-                Timing.DEFAULT);
+                fabric, keyring, netmaps, rejections, view -> sealingKey, fabric.clock(), node -> false);
         return new DefaultEmbeddedFabric(fabric, keyring, netmaps, rejections, admission);
     }
 
@@ -221,6 +214,11 @@ public final class DefaultEmbeddedFabric implements EmbeddedFabric {
     @Override
     public PolicyStore policy() {
         return policy;
+    }
+
+    @Override
+    public ServiceRegistry services() {
+        return new DefaultServiceRegistry(requests);
     }
 
     @Override

@@ -26,7 +26,6 @@ import io.wgfabric.core.internal.manager.ClusterKeyring;
 import io.wgfabric.core.internal.manager.NetmapPublisher;
 import io.wgfabric.core.internal.manager.RejectedRequestAuditor;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
 import io.wgfabric.protocol.internal.crypto.JoinToken;
@@ -38,8 +37,6 @@ import io.wgfabric.protocol.internal.wire.JoinResponse;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.security.PublicKey;
-import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
@@ -47,7 +44,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -63,8 +59,6 @@ public final class NodeJoinService {
     /** The source address that the audit log shows for a join from within this process. */
     private static final String LOCAL_ADDRESS = "127.0.0.1";
 
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
-
     private final FabricStateReplica fabric;
     private final ClusterKeyring keyring;
     private final NetmapPublisher netmaps;
@@ -72,7 +66,6 @@ public final class NodeJoinService {
     private final Function<FabricStateView, Bytes> sealingKey;
     private final InstantSource clock;
     private final Predicate<NodeId> isSilent;
-    private final Timing timing;
 
     public NodeJoinService(
             FabricStateReplica fabric,
@@ -81,8 +74,7 @@ public final class NodeJoinService {
             RejectedRequestAuditor rejections,
             Function<FabricStateView, Bytes> sealingKey,
             InstantSource clock,
-            Predicate<NodeId> isSilent,
-            Timing timing) {
+            Predicate<NodeId> isSilent) {
         this.fabric = fabric;
         this.keyring = keyring;
         this.netmaps = netmaps;
@@ -90,7 +82,6 @@ public final class NodeJoinService {
         this.sealingKey = sealingKey;
         this.clock = clock;
         this.isSilent = isSilent;
-        this.timing = timing;
     }
 
     /**
@@ -129,14 +120,7 @@ public final class NodeJoinService {
                 request.endpoints(),
                 request.services());
         Actor actor = new Actor(Actor.Kind.TOKEN, token.id().text(), remoteAddress);
-        return removePredecessor(
-                        actor,
-                        requestId,
-                        command,
-                        clock.instant()
-                                .plusSeconds(2)
-                                .plus(timing.longestDeadline(
-                                        fabric.view().nodes().size())))
+        return removePredecessor(actor, requestId, command)
                 .thenCompose(
                         ignored -> admit(actor, requestId, command, () -> commit(actor, requestId, command, tlsKey)))
                 .whenComplete((response, failure) -> logResult(actor, requestId, response, failure));
@@ -190,11 +174,10 @@ public final class NodeJoinService {
 
     /**
      * Removes the old ephemeral node that a joining node replaces. An example is a killed container that restarts with
-     * the same token and name. Waits until the old node is offline, so that a token holder cannot evict live nodes that
-     * used the same token. The old node stays if the token is unusable or does not grant the name.
+     * the same token and name. The old node must be offline, so that a token holder cannot evict live nodes that used
+     * the same token. It also stays if the token is unusable or does not grant the name.
      */
-    private CompletionStage<Void> removePredecessor(
-            Actor actor, RequestId requestId, JoinNode command, Instant deadline) {
+    private CompletionStage<Void> removePredecessor(Actor actor, RequestId requestId, JoinNode command) {
         Node predecessor = Optional.ofNullable(command.token())
                 .flatMap(fabric.view()::token)
                 .map(Token::name)
@@ -202,28 +185,24 @@ public final class NodeJoinService {
                 .flatMap(fabric.view()::node)
                 .filter(node -> node.ephemeral()
                         && Objects.equals(node.token(), command.token())
-                        && !node.id().equals(command.node())
-                        && !node.isQuarantined())
+                        && !node.isQuarantined()
+                        && isSilent.test(node.id()))
                 .orElse(null);
         if (predecessor == null) {
             return CompletableFuture.completedFuture(null);
         }
-        if (isSilent.test(predecessor.id())) {
-            RequestId request = new RequestId("succeeded:" + predecessor.id());
-            RemoveNode remove = new RemoveNode(predecessor.id(), MessageCode.EPHEMERAL_NODE_REPLACED.with());
-            return fabric.dryRun(actor, requestId, command)
-                    .thenCompose(dryRun -> dryRun instanceof CommandOutcome.Rejected rejected
-                                    && rejected.rejection().reason() == Reason.NAME_TAKEN
-                            ? fabric.submit(Actor.system("admission"), request, remove)
-                                    .thenApply(outcome -> null)
-                            : CompletableFuture.completedFuture(null));
-        }
-        if (!clock.instant().isBefore(deadline)) {
-            return CompletableFuture.completedFuture(null);
-        }
-        return CompletableFuture.runAsync(
-                        () -> {}, CompletableFuture.delayedExecutor(POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS))
-                .thenCompose(ignored -> removePredecessor(actor, requestId, command, deadline));
+        RequestId request = new RequestId("succeeded:" + predecessor.id());
+        RemoveNode remove = new RemoveNode(predecessor.id(), MessageCode.EPHEMERAL_NODE_REPLACED.with());
+        return fabric.dryRun(actor, requestId, command).thenCompose(dryRun -> {
+            boolean isRetry = fabric.view().node(command.node()).isPresent()
+                    || fabric.view().removedNode(command.node()).isPresent();
+            boolean failsAnyway = dryRun instanceof CommandOutcome.Rejected rejected
+                    && rejected.rejection().reason() != Reason.NAME_TAKEN
+                    && rejected.rejection().reason() != Reason.POOL_EXHAUSTED;
+            return isRetry || failsAnyway
+                    ? CompletableFuture.completedFuture(null)
+                    : fabric.submit(Actor.system("admission"), request, remove).thenApply(outcome -> null);
+        });
     }
 
     private <T> CompletionStage<T> admit(

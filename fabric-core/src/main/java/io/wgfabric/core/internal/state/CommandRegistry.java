@@ -7,6 +7,7 @@ import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequir
 import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.system;
 
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.state.FabricStateView;
@@ -205,6 +206,13 @@ public final class CommandRegistry {
                     c -> c.domain() == null ? operators("dns") : admins("dns"),
                     DnsHandler::change),
             define("set-dns-upstream/1", SetDnsUpstream.class, c -> admins("dns"), DnsHandler::setUpstream),
+            define("set-service/1", Command.SetService.class, c -> operators(c.name()), ServiceHandler::set),
+            define("remove-service/1", Command.RemoveService.class, c -> operators(c.name()), ServiceHandler::remove),
+            define(
+                    "set-node-services/1",
+                    InternalCommand.SetNodeServices.class,
+                    c -> system(c.node()),
+                    ServiceHandler::setNodeServices),
             define(
                     "activate-router/1",
                     ActivateRouter.class,
@@ -379,6 +387,11 @@ public final class CommandRegistry {
             tags.addAll(add.device().tags());
         } else if (command instanceof AddTenant tenant) {
             tags.add(tenant.tag());
+        } else if (command instanceof Command.SetService service) {
+            tags.add(service.tag());
+        }
+        if (subject instanceof NodeName service) {
+            view.cluster().map(cluster -> cluster.dns().services().get(service)).ifPresent(tags::add);
         }
         return new Authorizer.AuthorizationRequest(actor, name(command), subject.toString(), tags);
     }

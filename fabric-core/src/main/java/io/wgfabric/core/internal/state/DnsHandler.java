@@ -38,7 +38,9 @@ final class DnsHandler {
         for (DnsRecord record : command.add()) {
             CommandHandlerResult unavailable = record.name()
                     .asNodeName()
-                    .map(name -> validateName(tx, name))
+                    .map(name -> ServiceHandler.tags(tx).containsKey(name)
+                            ? rejected(SUBJECT, Reason.NAME_TAKEN, MessageCode.NAME_USED_BY_SERVICE, name)
+                            : validateName(tx, SUBJECT, name))
                     .orElse(null);
             if (unavailable != null) {
                 return unavailable;
@@ -71,7 +73,8 @@ final class DnsHandler {
         String domain = command.domain() == null ? cluster.dns().domain() : command.domain();
         DnsSettings dns;
         try {
-            dns = new DnsSettings(domain, records, cluster.dns().upstreams());
+            dns = new DnsSettings(
+                    domain, records, cluster.dns().upstreams(), cluster.dns().services());
         } catch (IllegalArgumentException e) {
             return rejected(SUBJECT, Reason.INVALID, MessageCode.DNS_DOMAIN_INVALID);
         }
@@ -108,12 +111,13 @@ final class DnsHandler {
         return accepted(SUBJECT, MessageCode.DNS_UPSTREAM_SET, upstream.domain(), upstream.servers());
     }
 
-    private static @Nullable CommandHandlerResult validateName(StateTransaction tx, NodeName name) {
-        CommandHandlerResult reserved = NameGuard.validateNotReserved(SUBJECT, name);
+    /** Returns a rejection if a name is reserved or belongs to a node. */
+    static @Nullable CommandHandlerResult validateName(StateTransaction tx, Object subject, NodeName name) {
+        CommandHandlerResult reserved = NameGuard.validateNotReserved(subject, name);
         NodeId holder = tx.ownerOf(name);
         return reserved != null || holder == null
                 ? reserved
-                : rejected(SUBJECT, Reason.NAME_TAKEN, MessageCode.DNS_NAME_BELONGS_TO_NODE, name, holder);
+                : rejected(subject, Reason.NAME_TAKEN, MessageCode.DNS_NAME_BELONGS_TO_NODE, name, holder);
     }
 
     private static @Nullable CommandHandlerResult validateDomain(String domain) {

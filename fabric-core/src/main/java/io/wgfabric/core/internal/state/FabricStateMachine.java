@@ -103,6 +103,7 @@ public final class FabricStateMachine {
     private static boolean isRoutine(Actor actor, Command command, boolean rejected) {
         if (command instanceof InternalCommand.BypassHub
                 || command instanceof InternalCommand.MoveDevices
+                || command instanceof InternalCommand.SetNodeServices
                 || command instanceof InternalCommand.StoreRefreshTokens
                 || command instanceof InternalCommand.RecordCredentialUse
                 || command instanceof InternalCommand.ActivateRouter) {

@@ -105,7 +105,9 @@ final class JoinHandler {
         if (requestedName == null) {
             return new NodeName(node.text());
         }
-        return token != null && token.isExchanged() ? NameGuard.availableName(tx, node, requestedName) : requestedName;
+        return token != null && (token.isExchanged() || NameGuard.isSharedByReplicas(tx, token, requestedName))
+                ? NameGuard.availableName(tx, node, requestedName)
+                : requestedName;
     }
 
     private static @Nullable CommandHandlerResult validate(
@@ -143,6 +145,10 @@ final class JoinHandler {
         CommandHandlerResult claimRejection = NameGuard.validateClaim(tx, command.node(), name, origin, token);
         if (claimRejection != null) {
             return claimRejection;
+        }
+        NodeId holder = tx.ownerOf(name);
+        if (token != null && token.name() != null && holder != null && !holder.equals(command.node())) {
+            return rejected(command.node(), Reason.NAME_TAKEN, MessageCode.NAME_OF_TOKEN_IN_USE, name, holder);
         }
         CommandHandlerResult conflict = validate(tx, command.node(), name, command.keys());
         if (conflict != null) {

@@ -20,6 +20,7 @@ import io.wgfabric.api.policy.PolicySelector;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -46,6 +47,19 @@ final class NameGuard {
         }
         String prefix = name.text().substring(0, Math.min(name.text().length(), MAX_PREFIX_LENGTH));
         return new NodeName(prefix + "-" + node.text().substring(node.text().length() - SUFFIX_LENGTH));
+    }
+
+    /**
+     * Returns whether a joining node is one of several replicas that ask for the same name, so that it needs a suffix.
+     * A peer counts as a replica if its token is ephemeral or has the tag of a service.
+     */
+    static boolean isSharedByReplicas(StateTransaction tx, Token token, NodeName name) {
+        SortedMap<NodeName, String> services = ServiceHandler.tags(tx);
+        boolean isShared = services.containsKey(name)
+                || (tx.ownerOf(name) != null && !isProtected(tx, name) && !hasUsableToken(tx, name));
+        return isShared
+                && token.role() == NodeRole.PEER
+                && (token.ephemeral() || token.tags().stream().anyMatch(services::containsValue));
     }
 
     /** Returns whether a retained policy version grants something to the user with this name. */

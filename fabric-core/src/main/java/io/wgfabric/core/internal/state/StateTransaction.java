@@ -130,11 +130,12 @@ final class StateTransaction {
         events.add(new Event.NodeJoined(node.id()));
     }
 
+    /** Stores a node. One that has lost a tag or is no longer active leaves its services in the same step. */
     void updateNode(Node node) {
         if (!nodes().containsKey(node.id())) {
             throw new IllegalStateException("cannot update a node that is not a cluster member");
         }
-        nodeTable = nodeTable.plus(node);
+        nodeTable = nodeTable.plus(ServiceHandler.retainEligible(this, node));
         events.add(new Event.NodeChanged(node.id()));
     }
 
@@ -164,8 +165,12 @@ final class StateTransaction {
     /** Keeps protecting the name that a node gives up, if an operator assigned it. No other node can be named like an ID. */
     void protectFormerName(Node node) {
         if (!node.isSelfNamed() && !NodeId.isValid(node.name().text())) {
-            formerNames = remember(formerNames, node.name(), ClusterLimits.MAX_FORMER_NAMES);
+            protectFormerName(node.name());
         }
+    }
+
+    void protectFormerName(NodeName name) {
+        formerNames = remember(formerNames, name, ClusterLimits.MAX_FORMER_NAMES);
     }
 
     /** Adds a key to a history, and evicts the oldest one above the limit. */

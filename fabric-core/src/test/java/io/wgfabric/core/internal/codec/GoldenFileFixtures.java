@@ -139,6 +139,7 @@ public final class GoldenFileFixtures {
                             List.of(PortRange.parse("tcp/22"))),
                     new AccessPolicy.AccessTest(PolicySelector.ANY, PolicySelector.ANY, null, null)));
 
+    public static final NodeName SERVICE = new NodeName("orders");
     public static final DnsSettings DNS = new DnsSettings(
             "corp.example",
             List.of(new DnsRecord(new NodeName("db"), "10.80.0.9"), new DnsRecord(new NodeName("www"), "web-1")),
@@ -322,6 +323,9 @@ public final class GoldenFileFixtures {
                         List.of(new DnsName("*.old"))));
         commands.put("change-dns-1-nulls", new Command.ChangeDns(null, List.of(), List.of()));
         commands.put("set-dns-upstream-1", new Command.SetDnsUpstream(UPSTREAM));
+        commands.put("set-service-1", new Command.SetService(SERVICE, "web"));
+        commands.put("remove-service-1", new Command.RemoveService(SERVICE));
+        commands.put("set-node-services-1", new InternalCommand.SetNodeServices(NODE, List.of(SERVICE)));
         Prefix site = Prefix.parse("192.168.7.0/24");
         Bytes sealedKey = Bytes.parseHex("0102");
         AgentlessDeviceSpec device = new AgentlessDeviceSpec(
@@ -463,6 +467,7 @@ public final class GoldenFileFixtures {
                 new Event.UserChanged(USER),
                 new Event.JoinRulesSet(),
                 new Event.TokenUsed(TokenId.of(2), NODE),
+                new Event.ServiceChanged(SERVICE),
                 new Event.DnsChanged(DNS))) {
             outcomes.put(
                     "accepted-" + event.getClass().getSimpleName(),
@@ -506,7 +511,8 @@ public final class GoldenFileFixtures {
                 null,
                 null,
                 null,
-                NODE);
+                NODE,
+                null);
         netmaps.put(
                 "netmap-1-devices",
                 new Netmap(
@@ -602,7 +608,20 @@ public final class GoldenFileFixtures {
     private static Member peer(@Nullable Boolean hub, @Nullable List<Prefix> routes, @Nullable SortedSet<String> tags) {
         NodeName name = new NodeName("p7");
         List<Address> addresses = List.of(Address.parse("10.80.0.7"));
-        return new Member(NODE, name, NodeRole.PEER, addresses, KEYS, ENDPOINTS, null, null, hub, routes, tags, null);
+        return new Member(
+                NODE,
+                name,
+                NodeRole.PEER,
+                addresses,
+                KEYS,
+                ENDPOINTS,
+                null,
+                null,
+                hub,
+                routes,
+                tags,
+                null,
+                tags == null ? null : List.of(SERVICE));
     }
 
     private static Netmap netmap() {

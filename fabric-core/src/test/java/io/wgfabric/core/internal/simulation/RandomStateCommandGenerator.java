@@ -4,6 +4,7 @@ import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.state.KeyRotation;
@@ -46,6 +47,7 @@ final class RandomStateCommandGenerator {
 
     private static final List<String> NAMES = List.of("alice", "bob", "carol");
     private static final List<String> TAGS = List.of("db", "web");
+    private static final List<NodeName> SERVICES = List.of(new NodeName("orders"), new NodeName("search"));
 
     record GeneratedCommand(Actor actor, Command command) {}
 
@@ -64,7 +66,7 @@ final class RandomStateCommandGenerator {
     }
 
     GeneratedCommand next(FabricState state, SplittableRandom random) {
-        int roll = random.nextInt(28);
+        int roll = random.nextInt(31);
         if (roll < 4 || state.tokens().isEmpty()) {
             return new GeneratedCommand(SYSTEM, createToken(random));
         }
@@ -73,6 +75,9 @@ final class RandomStateCommandGenerator {
         }
         List<Node> nodes = new ArrayList<>(state.nodes().values());
         Node node = nodes.get(random.nextInt(nodes.size()));
+        if (roll >= 28) {
+            return new GeneratedCommand(SYSTEM, serviceCommand(node, random));
+        }
         if (roll >= 20) {
             return roll < 25 ? userCommand(state, node, random) : grantCommand(state, node, random);
         }
@@ -91,6 +96,16 @@ final class RandomStateCommandGenerator {
                     case 17 -> new InternalCommand.RecordRejection("192.0.2.7", CommandRejection.Reason.NOT_ALLOWED, 1);
                     default -> advanceRotation(nodes, node, random);
                 });
+    }
+
+    private static Command serviceCommand(Node node, SplittableRandom random) {
+        NodeName service = pick(SERVICES, random);
+        return switch (random.nextInt(12)) {
+            case 0 -> new Command.RemoveService(service);
+            case 1, 2, 3 -> new Command.SetService(service, pick(TAGS, random));
+            case 4 -> new Command.RenameNode(node.id(), SERVICES.get(0));
+            default -> new InternalCommand.SetNodeServices(node.id(), SERVICES);
+        };
     }
 
     private GeneratedCommand userCommand(FabricState state, Node node, SplittableRandom random) {

@@ -38,6 +38,9 @@ class SimulationTest {
             "recheck-user accepted",
             "remove-user accepted",
             "grant-tag accepted",
+            "set-service accepted",
+            "remove-service accepted",
+            "set-node-services accepted",
             "publish-key accepted",
             "advance-rotation accepted");
 

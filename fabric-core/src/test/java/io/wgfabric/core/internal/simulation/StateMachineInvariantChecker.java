@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.TokenId;
@@ -112,13 +113,14 @@ final class StateMachineInvariantChecker {
                 "audit chain is broken at entry " + entry.number());
     }
 
-    /** Checks that the nodes agree with the users and the temporary tags. */
+    /** Checks that the nodes agree with the users, the temporary tags and the services. */
     static void checkAccess(FabricState state) {
         AccessTable access = state.access();
         access.users()
                 .forEach((id, user) -> assertEquals(id, access.userNames().get(user.name()), "name is not unique"));
         assertEquals(access.users().size(), access.userNames().size(), "a former user name is still taken");
         for (Node node : state.nodes().values()) {
+            checkServices(node, Objects.requireNonNull(state.cluster()).dns().services());
             NodeOwner owner = node.owner();
             if (owner == null) {
                 assertFalse(node.isExpired(), "node without an owner has expired");
@@ -140,6 +142,14 @@ final class StateMachineInvariantChecker {
                             .filter(node -> node.tags().contains(grant.tag()))
                             .isPresent(),
                     "grant has outlasted its tag");
+        }
+    }
+
+    private static void checkServices(Node node, Map<NodeName, String> tags) {
+        assertFalse(tags.containsKey(node.name()), "node has the name of a service");
+        for (NodeName service : node.routing().services()) {
+            assertTrue(
+                    node.isActive() && node.tags().contains(tags.getOrDefault(service, "")), "replica is not eligible");
         }
     }
 

@@ -161,12 +161,20 @@ public final class GoldenSnapshotFixtures {
         FabricState base = baseState();
         Node manager = Objects.requireNonNull(base.nodes().get(NODE));
         List<Prefix> advertised = List.of(Prefix.parse("192.168.7.0/24"), Prefix.parse("0.0.0.0/0"));
-        Node router = manager.withRouting(
-                        new NodeRoutingConfig(true, advertised, advertised.subList(0, 1), List.of(), null, false, null))
+        Node router = manager.withRouting(new NodeRoutingConfig(
+                        true, advertised, advertised.subList(0, 1), List.of(), null, false, null, null))
                 .withKeys(manager.keys(), LATER);
         NodeId peerId = NodeId.of(0x7fff_ffff_ffff_ffffL);
         Node defaultRouter = Objects.requireNonNull(base.nodes().get(peerId))
-                .withRouting(new NodeRoutingConfig(null, advertised, advertised, List.of(), null, false, null));
+                .withRouting(new NodeRoutingConfig(
+                        null,
+                        advertised,
+                        advertised,
+                        List.of(),
+                        null,
+                        false,
+                        null,
+                        List.of(GoldenFileFixtures.SERVICE)));
         Cluster cluster = Objects.requireNonNull(base.cluster())
                 .withMeshSettings(new MeshSettings(Topology.HUB, Duration.ofDays(30)));
         return with(
@@ -199,7 +207,7 @@ public final class GoldenSnapshotFixtures {
                         new PolicyVersion(1, TIME, operator, null),
                         new PolicyVersion(2, TIME, operator, new AccessPolicy(null, List.of(), null)),
                         new PolicyVersion(3, LATER, operator, GoldenFileFixtures.POLICY)))
-                .withDns(GoldenFileFixtures.DNS);
+                .withDns(GoldenFileFixtures.DNS.withServices(new TreeMap<>(Map.of(GoldenFileFixtures.SERVICE, "web"))));
         return with(cluster, base.keyring().secrets(), base.nodes());
     }
 
@@ -327,7 +335,7 @@ public final class GoldenSnapshotFixtures {
                 new Node.Connectivity(
                         NodeEndpoints.NONE,
                         null,
-                        new NodeRoutingConfig(null, site, site, site, NODE, false, tunnel),
+                        new NodeRoutingConfig(null, site, site, site, NODE, false, tunnel, null),
                         false),
                 Node.NameOrigin.OPERATOR);
         return with(

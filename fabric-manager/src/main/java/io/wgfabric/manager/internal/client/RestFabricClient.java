@@ -11,6 +11,7 @@ import io.wgfabric.api.net.DnsRecord;
 import io.wgfabric.api.net.DnsUpstream;
 import io.wgfabric.api.net.PoolUsage;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.net.ServiceInfo;
 import io.wgfabric.api.node.AddDeviceRequest;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
@@ -40,6 +41,7 @@ import io.wgfabric.manager.client.model.StatusResponse;
 import io.wgfabric.manager.client.model.TokenDetails;
 import io.wgfabric.manager.client.model.TunnelInfo;
 import io.wgfabric.manager.internal.rest.audit.AuditSearch.AuditSearchResponse;
+import io.wgfabric.manager.internal.rest.messages.ApiRequests;
 import io.wgfabric.manager.internal.rest.messages.ApiRequests.AddDnsRecordRequest;
 import io.wgfabric.manager.internal.rest.messages.ApiRequests.AddPoolRequest;
 import io.wgfabric.manager.internal.rest.messages.ApiRequests.CreateOperatorRequest;
@@ -462,6 +464,21 @@ public final class RestFabricClient implements FabricClient {
     @Override
     public ManagerResponse<DnsResponse> setDnsUpstream(DnsUpstream upstream) {
         return call("PUT", "/v1/dns/upstreams", upstream, DnsResponse.class);
+    }
+
+    @Override
+    public ManagerResponse<List<ServiceInfo>> listServices() {
+        return list("/v1/services", ServiceInfo.class);
+    }
+
+    @Override
+    public ManagerResponse<ServiceInfo> setService(String name, String tag) {
+        return call("PUT", "/v1/services/" + encode(name), new ApiRequests.SetServiceRequest(tag), ServiceInfo.class);
+    }
+
+    @Override
+    public ManagerResponse<?> removeService(String name) {
+        return call("DELETE", "/v1/services/" + encode(name), null, JsonNode.class);
     }
 
     @Override

@@ -120,7 +120,7 @@ final class RestRouteTable {
     private final IdentityProviderResource provider;
     private final WebUiSessionResource sessions;
     private final ManagerMetrics metrics;
-    private final List<ApiRoute> identityRoutes;
+    private final List<ApiRoute> resourceRoutes;
 
     RestRouteTable(
             RestApiDependencies context,
@@ -152,7 +152,8 @@ final class RestRouteTable {
         provider = new IdentityProviderResource(
                 support, auth, oidc, () -> URI.create("https://" + context.apiAddress() + WebUiAssets.PATH));
         sessions = new WebUiSessionResource(context, support, auth, sessionStore, oidc);
-        identityRoutes = Stream.of(
+        resourceRoutes = Stream.of(
+                        new ServiceResource(context.api().services(), support, rollout).routes(),
                         new UserResource(context.api().users(), support, context.fabric()::time).routes(),
                         new JoinRuleResource(context.fabric(), context.keyring(), context.rejections()).routes(),
                         new AccountResource(context, support, auth, oidc).routes())
@@ -161,7 +162,7 @@ final class RestRouteTable {
     }
 
     List<ApiRoute> apiRoutes() {
-        return Stream.concat(clusterRoutes().stream(), identityRoutes.stream()).toList();
+        return Stream.concat(clusterRoutes().stream(), resourceRoutes.stream()).toList();
     }
 
     private List<ApiRoute> clusterRoutes() {

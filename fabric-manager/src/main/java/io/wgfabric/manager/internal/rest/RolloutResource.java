@@ -1,5 +1,6 @@
 package io.wgfabric.manager.internal.rest;
 
+import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.internal.state.FabricStateView;
@@ -30,11 +31,7 @@ final class RolloutResource {
 
     void show(RestExchange exchange) {
         support.respondToRead(exchange, read -> {
-            FabricStateView view = read.view();
-            if (read.stale()) {
-                // This manager may lack the change, and would then find all nodes up to date.
-                throw ProblemDetailsException.unavailable("no quorum has confirmed this manager's state; retry");
-            }
+            FabricStateView view = requireConfirmed(read);
             long latest = view.revision().number();
             var target = new StateVersion(
                     view.stateVersion().epoch(), new Revision(exchange.numberParam("revision", latest, 0, latest)));
@@ -48,6 +45,22 @@ final class RolloutResource {
                     pending.size(),
                     pending.stream().limit(RolloutResponse.MAX_NODES).toList());
         });
+    }
+
+    /** A manager with a stale state may lack the change, and would then find all nodes up to date. */
+    static FabricStateView requireConfirmed(AsyncRestResponder.ReadResult read) {
+        if (read.stale()) {
+            throw ProblemDetailsException.unavailable("no quorum has confirmed this manager's state; retry");
+        }
+        return read.view();
+    }
+
+    /** Returns whether a node, and the online nodes that may know of it, have applied a state. */
+    boolean isAppliedByPeersOf(NodeId id, FabricStateView view) {
+        return view.nodes().stream()
+                .filter(this::hasRunningTunnel)
+                .filter(node -> node.id().equals(id) || context.netmaps().areConnected(view, id, node.id()))
+                .allMatch(node -> asPending(view, node, view.stateVersion()).isEmpty());
     }
 
     private Optional<PendingNode> asPending(FabricStateView view, Node node, StateVersion target) {

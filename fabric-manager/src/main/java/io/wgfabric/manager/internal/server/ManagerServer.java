@@ -191,14 +191,7 @@ public final class ManagerServer implements AutoCloseable {
         fabric.onDatagram(presence::onGossip);
         Function<FabricStateView, Bytes> sealingKey = sealingKeyUpdater::keyFor;
         NodeJoinService admission = new NodeJoinService(
-                fabric,
-                keyring,
-                netmaps,
-                rejections,
-                sealingKey,
-                fabric.clock(),
-                presence::isSilent,
-                environment.timing());
+                fabric, keyring, netmaps, rejections, sealingKey, fabric.clock(), presence::isSilent);
         RestApiDependencies context = new RestApiDependencies(
                 fabric,
                 keyring,

@@ -4,12 +4,13 @@ import static io.wgfabric.manager.internal.rest.TestResponse.assertProblem;
 import static io.wgfabric.manager.internal.rest.TestResponse.assertStatus;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.AuditEntry;
+import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.core.TokenIssuer;
@@ -29,14 +30,10 @@ import java.security.KeyPair;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -72,33 +69,42 @@ class NodeJoinResourceTest extends ManagerTestBase {
     }
 
     @Test
-    void newNodeTakesOverNameOfOfflineEphemeralNode() throws Exception {
-        TestResponse token = manager.operatorClient()
-                .send("POST", "/v1/tokens", Map.of("role", "peer", "ephemeral", true, "uses", 5));
-        String text = token.json().path("token").asString();
-        TestResponse first = postJoin(peerJoinRequest(text, "web-1"));
-        assertStatus(200, first);
+    void replicaGetsASuffixUnlessTheHolderOfItsNameIsOffline() throws Exception {
+        String token = ephemeralToken(CreateTokenRequest.builder());
+        assertEquals("web", joinedName(peerJoinRequest(token, "web")));
+        JoinRequest second = peerJoinRequest(token, "web");
+        String suffixed = joinedName(second);
+        assertTrue(suffixed.matches("web-\\w{6}"), suffixed);
 
-        // The offline timer starts when the manager first checks a node, so trigger that before advancing the clock.
-        manager.view().nodes().forEach(node -> manager.context.presence().silentSince(node.id()));
-
-        CompletableFuture<TestResponse> second = CompletableFuture.supplyAsync(() -> {
-            try {
-                return postJoin(peerJoinRequest(text, "web-1"));
-            } catch (Exception e) {
-                throw new CompletionException(e);
-            }
-        });
-        // This join waits while its predecessor may still be alive; other joins are not blocked.
-        manager.join("web-2");
-        assertFalse(second.isDone());
         manager.clock.advance(Timing.DEFAULT.offlineAfter());
-        assertStatus(200, second.get(10, TimeUnit.SECONDS));
-        assertEquals(
-                1,
-                manager.view().nodes().stream()
-                        .filter(node -> node.name().text().equals("web-1"))
-                        .count());
+
+        assertEquals(suffixed, joinedName(second));
+        assertEquals(List.of(), manager.view().removedNodes(), "a retry replaces no node");
+        assertEquals("web", joinedName(peerJoinRequest(token, "web")));
+    }
+
+    @Test
+    void tokenForANameIsRejectedAtOnceUntilItsHolderIsOffline() throws Exception {
+        String token = ephemeralToken(CreateTokenRequest.builder().name(new NodeName("web")));
+        assertEquals("web", joinedName(peerJoinRequest(token, "web")));
+
+        TestResponse conflict = postJoin(peerJoinRequest(token, "web"));
+
+        assertStatus(409, conflict);
+        assertTrue(conflict.body().contains("give replicas a token without a name"), conflict.body());
+        manager.clock.advance(Timing.DEFAULT.offlineAfter());
+        assertEquals("web", joinedName(peerJoinRequest(token, "web")));
+    }
+
+    private String ephemeralToken(CreateTokenRequest.Builder token) {
+        return manager.issueToken(token.ephemeral(Duration.ofHours(1)).uses(5).build())
+                .text();
+    }
+
+    private String joinedName(JoinRequest request) throws Exception {
+        TestResponse response = postJoin(request);
+        assertStatus(200, response);
+        return response.json().at("/node/name").asString();
     }
 
     @Test

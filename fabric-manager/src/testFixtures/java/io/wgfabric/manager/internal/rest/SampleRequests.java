@@ -224,6 +224,11 @@ final class SampleRequests {
             manager.submit(new Command.ChangeDns(null, List.of(new DnsRecord(name, "10.0.9.9")), List.of()));
             return path.replace("{name}", name.text());
         }
+        if (path.contains("{service}")) {
+            NodeName name = new NodeName("sample-service");
+            manager.submit(new Command.SetService(name, "sample"));
+            return path.replace("{service}", name.text());
+        }
         if (path.contains("{key}")) {
             advanceKeyRotation(route.endsWith("/retire"), manager);
             return path.replace("{key}", SigningKeyType.TOKEN.text());

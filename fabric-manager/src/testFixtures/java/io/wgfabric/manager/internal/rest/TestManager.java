@@ -122,8 +122,8 @@ final class TestManager implements AutoCloseable {
         NetmapPublisher netmaps = new NetmapPublisher(keyring::signer);
         RejectedRequestAuditor rejections = new RejectedRequestAuditor();
         NodePresenceTracker presence = new NodePresenceTracker(clock, Timing.DEFAULT);
-        NodeJoinService admission = new NodeJoinService(
-                fabric, keyring, netmaps, rejections, currentKey, clock, presence::isSilent, Timing.DEFAULT);
+        NodeJoinService admission =
+                new NodeJoinService(fabric, keyring, netmaps, rejections, currentKey, clock, presence::isSilent);
         context = new RestApiDependencies(
                 fabric,
                 keyring,

@@ -42,6 +42,11 @@ public final class Deadline {
         }
     }
 
+    /** Returns the earlier of this deadline and one that passes after the timeout. */
+    public Deadline within(Duration timeout) {
+        return new Deadline(Math.min(remainingNanos(), timeout.toNanos()));
+    }
+
     public boolean hasPassed() {
         return remainingNanos() <= 0;
     }

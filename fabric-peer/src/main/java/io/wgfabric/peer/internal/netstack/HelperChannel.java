@@ -12,6 +12,8 @@ import java.nio.channels.ClosedSelectorException;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
+import java.util.Collection;
+import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
@@ -47,6 +49,9 @@ public final class HelperChannel implements Closeable {
 
     private boolean ended;
 
+    /** Wakes the thread that waits for this channel among others. */
+    private volatile @Nullable Semaphore watcher;
+
     HelperChannel(SocketChannel channel, SelectionKey key) {
         this.channel = channel;
         this.key = key;
@@ -76,6 +81,40 @@ public final class HelperChannel implements Closeable {
     public void awaitFrame(Deadline deadline) throws IOException {
         while (input.remaining() < Integer.BYTES) {
             fill(deadline);
+        }
+    }
+
+    /** Waits until one of the channels has input or has failed, and returns it. All remain usable after a timeout. */
+    static HelperChannel awaitAny(Collection<HelperChannel> channels, Deadline deadline) throws InterruptedIOException {
+        var ready = new Semaphore(0);
+        try {
+            while (true) {
+                for (HelperChannel channel : channels) {
+                    if (!channel.watchUnlessReadable(ready)) {
+                        return channel;
+                    }
+                }
+                deadline.await(ready::tryAcquire);
+            }
+        } finally {
+            channels.forEach(channel -> channel.watcher = null);
+        }
+    }
+
+    /** Returns false if a read would not block. */
+    private boolean watchUnlessReadable(Semaphore ready) {
+        watcher = ready;
+        try {
+            if (readNow(input.compact()) < 0 || input.position() > 0) {
+                return false;
+            }
+            watch(SelectionKey.OP_READ);
+            return true;
+        } catch (IOException e) {
+            // The next read reports it.
+            return false;
+        } finally {
+            input.flip();
         }
     }
 
@@ -188,13 +227,22 @@ public final class HelperChannel implements Closeable {
     }
 
     private void await(int operation, Semaphore ready, Deadline deadline) throws IOException {
+        watch(operation);
+        deadline.await(ready::tryAcquire);
+    }
+
+    private void watch(int operation) throws SocketException {
         try {
             key.interestOpsOr(operation);
             key.selector().wakeup();
         } catch (CancelledKeyException | ClosedSelectorException e) {
             throw disconnected(e);
         }
-        deadline.await(ready::tryAcquire);
+    }
+
+    private void wakeReader() {
+        readable.release();
+        Optional.ofNullable(watcher).ifPresent(Semaphore::release);
     }
 
     /** Called by the poller. */
@@ -202,7 +250,7 @@ public final class HelperChannel implements Closeable {
         try {
             key.interestOpsAnd(~key.readyOps());
             if (key.isReadable()) {
-                readable.release();
+                wakeReader();
             }
             if (key.isWritable()) {
                 writable.release();
@@ -268,7 +316,7 @@ public final class HelperChannel implements Closeable {
         }
         // The selector releases the file descriptor.
         key.selector().wakeup();
-        readable.release();
+        wakeReader();
         writable.release();
     }
 }

@@ -8,11 +8,10 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.net.ConnectException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NoRouteToHostException;
 import java.net.SocketException;
-import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
@@ -180,33 +179,21 @@ public final class Netstack implements Closeable {
     }
 
     /**
-     * Opens a TCP connection.
+     * Opens a TCP connection to whichever of some addresses accepts first; see {@link ConnectionRace}.
      *
      * @param unframed whether the caller will {@link #detach} the connection
-     * @param onStart receives the channel, which another thread may close to cancel the attempt
-     * @throws ConnectException if the connection is refused
+     * @param onWait receives a channel, which another thread may close to cancel all attempts
+     * @throws java.net.ConnectException if the connection is refused
      * @throws NoRouteToHostException if there is no route, or the access policy denies the connection
      */
-    public Connection connect(Endpoint remote, boolean unframed, Deadline deadline, Consumer<HelperChannel> onStart)
+    public Connection connect(
+            List<InetAddress> addresses, int port, boolean unframed, Deadline deadline, Consumer<HelperChannel> onWait)
             throws IOException {
-        requireRouteTo(remote.address());
-        HelperChannel channel = open(helper, new Request("connect", 0, 0, remote, null, 0, unframed, null));
-        onStart.accept(channel);
-        try {
-            return Connection.receive(channel, deadline);
-        } catch (SocketTimeoutException e) {
-            throw new SocketTimeoutException("Connection to " + remote + " timed out; check that the node is online");
-        } catch (HelperChannel.RequestFailedException e) {
-            String message = "Cannot connect to " + remote + ": " + e.getMessage();
-            if (message.endsWith("denied by the access policy")) {
-                throw new NoRouteToHostException(message + "; see 'fabric policy explain'");
-            }
-            if (message.endsWith("no route to host") || message.endsWith("network is unreachable")) {
-                // The helper's routes differ from the ones checked above while they are being changed.
-                throw new NoRouteToHostException(message);
-            }
-            throw message.endsWith("refused") ? new ConnectException(message) : new SocketException(message);
-        }
+        ConnectionRace.Dialer dialer = remote -> {
+            requireRouteTo(remote.address());
+            return open(helper, new Request("connect", 0, 0, remote, null, 0, unframed, null));
+        };
+        return new ConnectionRace(dialer, addresses, port).run(deadline, onWait);
     }
 
     /** Turns an unframed connection into a plain channel, which is closed with the other sockets. */

@@ -4,13 +4,13 @@ import io.wgfabric.agent.internal.firewall.DropReason;
 import io.wgfabric.agent.internal.firewall.DropStatistics;
 import io.wgfabric.agent.internal.firewall.PacketFilterStatus;
 import io.wgfabric.agent.internal.firewall.SharedPorts;
+import io.wgfabric.agent.internal.host.Announcements;
 import io.wgfabric.agent.internal.host.HostNetwork;
 import io.wgfabric.agent.internal.host.PingProber;
 import io.wgfabric.agent.internal.host.PortSharing;
 import io.wgfabric.agent.internal.settings.HostSettingsStore;
 import io.wgfabric.agent.internal.wireguard.RouteConfig;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.peer.internal.netstack.Deadline;
@@ -34,6 +34,7 @@ final class NetstackHost implements HostNetwork {
     private final Netstack netstack;
     private final HostSettingsStore settings;
     private final AddressOwners owners = new AddressOwners();
+    private final Announcements announcements = Announcements.inMemory();
     private volatile RouteConfig.ExitDns exitDns = RouteConfig.ExitDns.NONE;
     private volatile @Nullable Netmap applied;
     private volatile boolean staysOpen;
@@ -107,7 +108,9 @@ final class NetstackHost implements HostNetwork {
     public boolean ping(Address address) {
         try {
             netstack.connect(
-                            new Endpoint(address, ClusterServices.ECHO_PORT),
+                            List.of(address.toInetAddress()),
+                            ClusterServices.ECHO_PORT,
+                            /* unframed= */ false,
                             Deadline.after(PingProber.TIMEOUT),
                             channel -> {})
                     .channel()
@@ -138,6 +141,11 @@ final class NetstackHost implements HostNetwork {
     public void updateNames(Netmap netmap) {
         owners.afterApply(Instant.now());
         applied = netmap;
+    }
+
+    @Override
+    public Announcements announcements() {
+        return announcements;
     }
 
     AddressOwners owners() {

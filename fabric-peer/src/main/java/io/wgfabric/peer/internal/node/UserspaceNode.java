@@ -278,6 +278,17 @@ public final class UserspaceNode implements Closeable {
                 : new DatagramSocket();
     }
 
+    /** Withdraws all services. A failure is only logged, because the managers also notice that the node is offline. */
+    public void withdrawServices() {
+        try {
+            if (agent != null && netstack.closeReason().isEmpty()) {
+                agent().services().withdrawAll();
+            }
+        } catch (IOException e) {
+            LOGGER.log(Level.WARNING, "Stopping although {0}", e.getMessage());
+        }
+    }
+
     /** Closes all sockets, and stops the agent and the helper. Idempotent. */
     @Override
     public synchronized void close() throws IOException {

@@ -20,6 +20,13 @@ class HostSocketProvider implements SocketProvider {
     }
 
     @Override
+    public List<InetSocketAddress> candidates(String host, int port) throws UnknownHostException {
+        return resolve(host).stream()
+                .map(address -> new InetSocketAddress(address, port))
+                .toList();
+    }
+
+    @Override
     public Socket newSocket() {
         return new Socket(Proxy.NO_PROXY);
     }

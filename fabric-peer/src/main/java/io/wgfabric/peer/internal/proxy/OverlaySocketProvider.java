@@ -19,6 +19,12 @@ public record OverlaySocketProvider(UserspaceNode node) implements SocketProvide
         return node.resolve(host);
     }
 
+    /** An overlay socket resolves the name itself, and races the replicas of a service. */
+    @Override
+    public List<InetSocketAddress> candidates(String host, int port) {
+        return List.of(InetSocketAddress.createUnresolved(host, port));
+    }
+
     @Override
     public Socket newSocket() throws IOException {
         return node.sockets().newSocket();

@@ -3,7 +3,6 @@ package io.wgfabric.peer.internal.proxy;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketException;
@@ -46,13 +45,10 @@ final class ProxySession implements Closeable {
     /** Connects to the first of a host's addresses that accepts, and closes the previous target. */
     Connection connect(SocketProvider network, InetSocketAddress destination) throws IOException {
         SocketException first = null;
-        for (InetAddress address : network.resolve(destination.getHostString())) {
+        for (InetSocketAddress candidate : network.candidates(destination.getHostString(), destination.getPort())) {
             try {
                 Connection next = replaceTarget(network);
-                // Without its name, the address is not resolved again.
-                var literal =
-                        new InetSocketAddress(InetAddress.getByAddress(address.getAddress()), destination.getPort());
-                next.socket().connect(literal, ProxyLimits.CONNECT_TIMEOUT_MILLIS);
+                next.socket().connect(candidate, ProxyLimits.CONNECT_TIMEOUT_MILLIS);
                 return next;
             } catch (SocketException e) {
                 first = first == null ? e : first;

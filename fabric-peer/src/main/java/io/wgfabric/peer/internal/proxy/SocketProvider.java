@@ -17,6 +17,9 @@ public interface SocketProvider {
     /** Returns at least one address for a host name or an address literal. */
     List<InetAddress> resolve(String host) throws UnknownHostException;
 
+    /** Returns the addresses to which new sockets should connect, one after the other, to reach a host. */
+    List<InetSocketAddress> candidates(String host, int port) throws UnknownHostException;
+
     /** Identifies the host whose share of the resources a client uses. One host can have many addresses. */
     Prefix ownerOf(InetAddress client);
 

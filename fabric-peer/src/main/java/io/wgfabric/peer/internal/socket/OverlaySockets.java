@@ -1,7 +1,6 @@
 package io.wgfabric.peer.internal.socket;
 
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.peer.internal.netstack.ConnectionInfo;
 import io.wgfabric.peer.internal.netstack.Deadline;
 import io.wgfabric.peer.internal.netstack.HelperChannel;
@@ -13,7 +12,6 @@ import java.net.ConnectException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.NoRouteToHostException;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
@@ -21,7 +19,6 @@ import java.net.UnknownHostException;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -96,28 +93,13 @@ public final class OverlaySockets {
 
     /** Connects to the first of a host's addresses that accepts; see {@link Netstack#connect}. */
     Netstack.Connection connect(
-            InetSocketAddress destination, boolean unframed, Deadline deadline, Consumer<HelperChannel> onStart)
+            InetSocketAddress destination, boolean unframed, Deadline deadline, Consumer<HelperChannel> onWait)
             throws IOException {
         int port = destination.getPort();
         if (port == 0) {
             throw new ConnectException("Cannot connect to port 0");
         }
-        SocketException first = null;
-        for (InetAddress candidate : resolve(destination)) {
-            try {
-                Netstack.Connection connection =
-                        netstack.connect(new Endpoint(Address.of(candidate), port), unframed, deadline, onStart);
-                // The resolved address carries the host name, which TLS verifies.
-                var named = new ConnectionInfo(
-                        connection.info().local(),
-                        new InetSocketAddress(candidate, port),
-                        connection.info().opened());
-                return new Netstack.Connection(connection.channel(), named);
-            } catch (ConnectException | NoRouteToHostException e) {
-                first = first == null ? e : first;
-            }
-        }
-        throw Objects.requireNonNull(first);
+        return netstack.connect(resolve(destination), port, unframed, deadline, onWait);
     }
 
     /**

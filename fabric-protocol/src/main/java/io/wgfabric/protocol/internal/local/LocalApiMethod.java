@@ -14,6 +14,10 @@ public enum LocalApiMethod {
     GET_LISTEN_PORT,
     /** Pings an overlay address through the tunnel. */
     PING,
+    /** Announces the named service, and responds once clients resolve this node. */
+    ANNOUNCE_SERVICE,
+    /** Withdraws the named service, and responds once clients no longer resolve this node. */
+    WITHDRAW_SERVICE,
     /** Reads the settings in the data directory again, and responds after the next reconcile pass. */
     RELOAD_SETTINGS
 }

@@ -208,6 +208,11 @@ public record Netmap(
                 : members.stream().filter(Member::isDevice).toList();
     }
 
+    /** Returns the members that are a replica of any service. */
+    public List<Member> replicas() {
+        return members.stream().filter(member -> !member.services().isEmpty()).toList();
+    }
+
     /** Returns whether the access policy lets {@code source} reach at least one port of {@code to}. */
     public boolean allowsAnyPort(TrafficSourceOrDestination source, Member to) {
         TrafficSourceOrDestination target = to.flowEndpoint();
@@ -251,6 +256,7 @@ public record Netmap(
      * @param routes the subnets currently routed to the node; null if there are none
      * @param tags the node's {@linkplain Node#labels labels} that the access policy references; null if there are none
      * @param gateway a device's current gateway, or a gateway's own ID; null for other nodes
+     * @param services the services of which the node is a healthy replica
      */
     public record Member(
             NodeId id,
@@ -265,7 +271,8 @@ public record Netmap(
             @Nullable Boolean hub,
             @Nullable List<Prefix> routes,
             @Nullable SortedSet<String> tags,
-            @Nullable NodeId gateway) {
+            @Nullable NodeId gateway,
+            @Nullable List<NodeName> services) {
         public Member {
             Objects.requireNonNull(id);
             Objects.requireNonNull(name);
@@ -275,6 +282,8 @@ public record Netmap(
             Objects.requireNonNull(endpoints);
 
             routes = routes == null ? null : List.copyOf(routes);
+            // An empty list is omitted from the JSON.
+            services = services == null || services.isEmpty() ? null : List.copyOf(services);
         }
 
         public Member(
@@ -288,7 +297,7 @@ public record Netmap(
                 @Nullable KeyRotation rotation,
                 @Nullable Boolean hub,
                 @Nullable List<Prefix> routes) {
-            this(id, name, role, addresses, keys, endpoints, api, rotation, hub, routes, null, null);
+            this(id, name, role, addresses, keys, endpoints, api, rotation, hub, routes, null, null, null);
         }
 
         public Member(
@@ -323,7 +332,13 @@ public record Netmap(
                     node.routing().bypassed() ? Boolean.FALSE : node.routing().hub(),
                     routes.isEmpty() ? null : routes,
                     tags,
-                    node.routing().gateway());
+                    node.routing().gateway(),
+                    node.routing().services());
+        }
+
+        @Override
+        public List<NodeName> services() {
+            return services == null ? List.of() : services;
         }
 
         public boolean isDevice() {
@@ -374,11 +389,13 @@ public record Netmap(
                             hub,
                             kept.isEmpty() ? null : kept,
                             tags,
-                            gateway);
+                            gateway,
+                            services);
         }
 
         public Member withEndpoints(NodeEndpoints moved) {
-            return new Member(id, name, role, addresses, keys, moved, api, rotation, hub, routes, tags, gateway);
+            return new Member(
+                    id, name, role, addresses, keys, moved, api, rotation, hub, routes, tags, gateway, services);
         }
 
         /** Returns whether every node may use this member's {@link ClusterServices} in the hub topology, and vice versa. */
@@ -421,7 +438,19 @@ public record Netmap(
         /** Returns whether another member equals this one, apart from its keys and the state of their rotation. */
         public boolean equalsIgnoringKeys(Member other) {
             return other.equals(new Member(
-                    id, name, role, addresses, other.keys, endpoints, api, other.rotation, hub, routes, tags, gateway));
+                    id,
+                    name,
+                    role,
+                    addresses,
+                    other.keys,
+                    endpoints,
+                    api,
+                    other.rotation,
+                    hub,
+                    routes,
+                    tags,
+                    gateway,
+                    services));
         }
 
         /** Returns whether this member's key rotation waits for its peers to move to another interface. */
@@ -467,6 +496,7 @@ public record Netmap(
     static Netmap of(Cluster cluster, FabricStateView view, List<Member> members) {
         int oldest = view.signingKeyGenerations(SigningKeyType.NETMAP).oldest();
         Topology topology = cluster.meshSettings().topology();
+        DnsSettings dns = cluster.dns().withServices(Collections.emptySortedMap());
         return new Netmap(
                 cluster.id(),
                 cluster.epoch(),
@@ -479,7 +509,7 @@ public record Netmap(
                 topology == Topology.MESH ? null : topology,
                 null,
                 cluster.accessPolicy().map(AccessPolicy::expandedRules).orElse(null),
-                cluster.dns().equals(DnsSettings.DEFAULT) ? null : cluster.dns(),
+                dns.equals(DnsSettings.DEFAULT) ? null : dns,
                 cluster.gateways(),
                 null,
                 null);

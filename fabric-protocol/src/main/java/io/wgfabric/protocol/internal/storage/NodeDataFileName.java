@@ -24,6 +24,7 @@ public enum NodeDataFileName {
     ROUTES_WITHOUT_SNAT("no-snat-routes.json"),
     DECLINED_ROUTES("declined-routes.json"),
     DNS("dns.json"),
+    SERVICES("services.json"),
     USERSPACE("userspace.json"),
     LISTENERS("listeners.json"),
     PATHS("paths.json"),

@@ -2,6 +2,7 @@ package io.wgfabric.protocol.internal.wire;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.internal.ClusterLimits;
@@ -45,6 +46,7 @@ import org.jspecify.annotations.Nullable;
  * @param reconcileError why the agent could not completely apply or store its netmap; null if it could
  * @param declinedRoutes the ranges in which the node declines subnet routes; null if there are none
  * @param os the node's operating system, for display only; null if it is unknown
+ * @param services the services that the node is ready to serve; null if there are none
  */
 @SentByAgent
 public record Heartbeat(
@@ -69,7 +71,8 @@ public record Heartbeat(
         @Nullable String failure,
         @Nullable String reconcileError,
         @Nullable List<Prefix> declinedRoutes,
-        @Nullable String os) {
+        @Nullable String os,
+        @Nullable List<NodeName> services) {
     /**
      * The HTTP header that carries the unique ID of a running agent process. Each process chooses its own ID, which
      * lets managers detect cloned hosts.
@@ -149,6 +152,10 @@ public record Heartbeat(
         require(
                 declinedRoutes == null || declinedRoutes.size() <= ClusterLimits.MAX_ROUTES,
                 "heartbeat field 'declinedRoutes' must list at most " + ClusterLimits.MAX_ROUTES + " ranges");
+        require(
+                services == null || services.size() <= ClusterLimits.MAX_SERVICES_PER_NODE,
+                "heartbeat field 'services' must list at most " + ClusterLimits.MAX_SERVICES_PER_NODE + " services");
+        services = nullIfEmpty(services);
         declinedRoutes = nullIfEmpty(declinedRoutes);
         exitSubnets = nullIfEmpty(exitSubnets);
         pendingHandshakes = nullIfEmpty(pendingHandshakes);
@@ -177,6 +184,11 @@ public record Heartbeat(
     /** Returns whether the node reports that all of its tunnels are idle. */
     public boolean hasOnlyIdleTunnels() {
         return tunnels != null && tunnels.isEmpty();
+    }
+
+    /** Returns whether other nodes can take over this node's traffic. It then reports at the interval for failover. */
+    public boolean canFailOver() {
+        return forwarding != null || services != null;
     }
 
     /** Returns how the node's watch stream should be probed. */
@@ -247,7 +259,8 @@ public record Heartbeat(
                 .exitSubnets(exitSubnets)
                 .failure(failure)
                 .reconcileError(reconcileError)
-                .declinedRoutes(declinedRoutes);
+                .declinedRoutes(declinedRoutes)
+                .services(services);
     }
 
     /**
@@ -276,6 +289,7 @@ public record Heartbeat(
         private @Nullable String failure;
         private @Nullable String reconcileError;
         private @Nullable List<Prefix> declinedRoutes;
+        private @Nullable List<NodeName> services;
 
         private Builder(long epoch, Revision applied, Revision converged, String version, String backend) {
             this.epoch = epoch;
@@ -375,6 +389,11 @@ public record Heartbeat(
             return this;
         }
 
+        public Builder services(@Nullable List<NodeName> value) {
+            services = value;
+            return this;
+        }
+
         public Heartbeat build() {
             return new Heartbeat(
                     epoch,
@@ -397,7 +416,8 @@ public record Heartbeat(
                     failure,
                     reconcileError,
                     declinedRoutes,
-                    os);
+                    os,
+                    services);
         }
     }
 }

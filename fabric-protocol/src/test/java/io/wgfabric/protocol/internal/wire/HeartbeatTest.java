@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.internal.net.TunnelStatus;
@@ -112,6 +113,7 @@ class HeartbeatTest {
                 .exitSubnets(subnets)
                 .failure("no interface")
                 .declinedRoutes(subnets)
+                .services(List.of(new NodeName("orders")))
                 .build();
 
         assertEquals(full, full.toBuilder().build());

@@ -347,4 +347,11 @@ public final class ApiRequests {
                             + OperatorCredential.PREFIX + "'");
         }
     }
+
+    /**
+     * The definition of a service.
+     *
+     * @param tag the tag that a node needs to be a replica
+     */
+    public record SetServiceRequest(String tag) {}
 }

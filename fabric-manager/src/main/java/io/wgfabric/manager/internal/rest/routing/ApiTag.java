@@ -12,6 +12,8 @@ public enum ApiTag {
     POLICY,
     /** Manage the names in the cluster's DNS domain, and forward private domains to other servers. */
     DNS,
+    /** Give the healthy nodes of a tag one DNS name. */
+    SERVICES,
     /** Manage the address pools, and reserve overlay addresses. */
     IPAM,
     /** Configure the topology and key rotation, and inspect the tunnels between nodes. */

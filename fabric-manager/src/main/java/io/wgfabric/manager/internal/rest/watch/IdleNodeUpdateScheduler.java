@@ -104,7 +104,8 @@ public final class IdleNodeUpdateScheduler {
         return after.isLeafPeer()
                 && !after.isMoving()
                 && (before == null
-                        || (before.equalsIgnoringKeys(after) && before.keys().equals(after.keys())));
+                        ? after.services().isEmpty()
+                        : before.equalsIgnoringKeys(after) && before.keys().equals(after.keys()));
     }
 
     private static Duration delay(Netmap netmap) {

@@ -1,0 +1,99 @@
+package io.wgfabric.core.internal.state;
+
+import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
+import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
+
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.state.DnsSettings;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.Event;
+import io.wgfabric.core.internal.command.InternalCommand;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Handles the commands that change services and their replicas. A service never shares its name with a node or a DNS
+ * record, and lists only {@linkplain DnsSettings#isEligible eligible} nodes.
+ */
+final class ServiceHandler {
+    private ServiceHandler() {}
+
+    static CommandHandlerResult set(StateTransaction tx, Command.SetService command) {
+        NodeName name = command.name();
+        CommandHandlerResult unavailable = DnsHandler.validateName(tx, name, name);
+        if (unavailable != null) {
+            return unavailable;
+        }
+        if (DnsHandler.hasRecord(tx, name)) {
+            return rejected(name, Reason.NAME_TAKEN, MessageCode.NAME_USED_BY_DNS_RECORD, name, name);
+        }
+        Message error = TokenHandler.validate(Set.of(command.tag()));
+        if (error != null) {
+            return rejected(name, Reason.INVALID, error);
+        }
+        SortedMap<NodeName, String> services = new TreeMap<>(tags(tx));
+        services.put(name, command.tag());
+        if (services.size() > ClusterLimits.MAX_SERVICES) {
+            return rejected(name, Reason.LIMIT_REACHED, MessageCode.SERVICE_LIMIT_REACHED, ClusterLimits.MAX_SERVICES);
+        }
+        store(tx, services, name);
+        return accepted(name, MessageCode.SERVICE_SET, command.tag());
+    }
+
+    static CommandHandlerResult remove(StateTransaction tx, Command.RemoveService command) {
+        NodeName name = command.name();
+        SortedMap<NodeName, String> services = new TreeMap<>(tags(tx));
+        String tag = services.remove(name);
+        if (tag == null) {
+            return rejected(name, Reason.INVALID, MessageCode.SERVICE_NOT_FOUND, name);
+        }
+        store(tx, services, name);
+        tx.protectFormerName(name);
+        return accepted(name, MessageCode.SERVICE_SET, tag);
+    }
+
+    private static void store(StateTransaction tx, SortedMap<NodeName, String> services, NodeName changed) {
+        DnsSettings dns = tx.requireCluster().dns().withServices(services);
+        tx.cluster = tx.requireCluster().withDns(dns);
+        tx.events.add(new Event.ServiceChanged(changed));
+        tx.nodes().values().stream()
+                .filter(node -> node.routing().services().contains(changed) && !dns.isEligible(node, changed))
+                .forEach(tx::updateNode);
+    }
+
+    static CommandHandlerResult setNodeServices(StateTransaction tx, InternalCommand.SetNodeServices command) {
+        Node node = tx.nodes().get(command.node());
+        if (node == null) {
+            return NodeCommandHandler.nodeNotFound(command.node());
+        }
+        Node updated = retainEligible(tx, node.withRouting(node.routing().withServices(command.services())));
+        tx.updateNode(updated);
+        return accepted(
+                node.id(),
+                MessageCode.NODE_SERVICES_CHANGED,
+                node.name(),
+                node.routing().services(),
+                updated.routing().services());
+    }
+
+    /** Returns the node without the services for which it is not eligible. */
+    static Node retainEligible(StateTransaction tx, Node node) {
+        List<NodeName> listed = node.routing().services();
+        List<NodeName> eligible = listed.stream()
+                .filter(service -> tx.requireCluster().dns().isEligible(node, service))
+                .toList();
+        return eligible.equals(listed) ? node : node.withRouting(node.routing().withServices(eligible));
+    }
+
+    /** Returns the tag of each service. */
+    static SortedMap<NodeName, String> tags(StateTransaction tx) {
+        return tx.requireCluster().dns().services();
+    }
+}
