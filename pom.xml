@@ -91,6 +91,8 @@
     <commonmark.version>0.27.0</commonmark.version>
     <dnsjava.version>3.7.1</dnsjava.version>
     <errorprone.version>2.42.0</errorprone.version>
+    <!-- Must match Spring Boot's version. -->
+    <flyway.version>12.11.0</flyway.version>
     <go.version>1.26.8</go.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <httpcore.version>5.4.4</httpcore.version>

@@ -95,9 +95,9 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-reactor-netty</artifactId>
-      <version>${spring-boot.version}</version>
+      <groupId>org.flywaydb</groupId>
+      <artifactId>flyway-database-postgresql</artifactId>
+      <version>${flyway.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

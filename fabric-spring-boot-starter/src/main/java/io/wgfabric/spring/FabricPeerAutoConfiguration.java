@@ -1,0 +1,96 @@
+package io.wgfabric.spring;
+
+import io.wgfabric.peer.FabricPeer;
+import java.io.File;
+import java.io.FileInputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactoryInitializer;
+import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Condition;
+import org.springframework.context.annotation.ConditionContext;
+import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.Import;
+import org.springframework.core.type.AnnotatedTypeMetadata;
+import org.springframework.util.StringUtils;
+
+/** Makes the application a peer. An application that defines a {@link FabricPeer} bean gets the same integration. */
+@AutoConfiguration
+@Conditional(FabricPeerAutoConfiguration.OnPeerEnabled.class)
+@EnableConfigurationProperties(FabricPeerProperties.class)
+@Import({
+    OverlayServerCustomizer.class,
+    OverlayHttpClientConfiguration.class,
+    JdbcUrlAdvisor.class,
+    ServiceAnnouncer.class,
+    PeerMonitoringConfiguration.class
+})
+public final class FabricPeerAutoConfiguration {
+    private static final int MAX_TOKEN_BYTES = 64 * 1024;
+
+    FabricPeerAutoConfiguration() {}
+
+    @Bean
+    @ConditionalOnMissingBean
+    FabricPeer fabricPeer(FabricPeerProperties properties) {
+        File directory = properties.dataDirectory();
+        FabricPeer.Builder builder = directory == null ? FabricPeer.builder() : FabricPeer.builder(directory.toPath());
+        try {
+            Optional.ofNullable(properties.idTokenFile()).map(File::toPath).ifPresent(builder::idTokenFile);
+            Optional.ofNullable(properties.pin()).ifPresent(builder::pin);
+            Optional.ofNullable(properties.name()).ifPresent(builder::name);
+            return builder.token(token(properties))
+                    .managers(properties.managers())
+                    .startTimeout(properties.startTimeout())
+                    .start();
+        } catch (IOException | IllegalArgumentException | IllegalStateException e) {
+            throw new FabricStartupException(
+                    "Cannot start the peer: " + e.getMessage(),
+                    "Check fabric.peer.token, token-file or id-token-file, and that a manager is reachable."
+                            + " To run without the overlay, set fabric.peer.enabled=false.",
+                    e);
+        }
+    }
+
+    private static @Nullable String token(FabricPeerProperties properties) throws IOException {
+        String token = StringUtils.hasText(properties.token()) ? properties.token() : null;
+        if (properties.tokenFile() == null) {
+            return token;
+        }
+        if (token != null) {
+            throw new FabricStartupException("Both fabric.peer.token and token-file are set", "Remove one of them.");
+        }
+        try (var in = new FileInputStream(properties.tokenFile())) {
+            return new String(in.readNBytes(MAX_TOKEN_BYTES), StandardCharsets.UTF_8);
+        }
+    }
+
+    /** Starts the peer before the application's beans. Spring destroys beans in reverse order, so it also stops last. */
+    @Bean
+    BeanFactoryInitializer<ListableBeanFactory> fabricPeerInitializer() {
+        return beans -> beans.getBean(FabricPeer.class);
+    }
+
+    /** Also matches without any property, because a missing environment variable must not open a host port. */
+    static final class OnPeerEnabled implements Condition {
+        @Override
+        public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
+            Binder binder = Binder.get(context.getEnvironment());
+            return binder.bind("fabric.peer.enabled", Boolean.class)
+                    .orElseGet(() -> hasProperties(binder, "fabric.peer") || !hasProperties(binder, "fabric.manager"));
+        }
+
+        private static boolean hasProperties(Binder binder, String prefix) {
+            return binder.bind(prefix, Bindable.mapOf(String.class, String.class))
+                    .isBound();
+        }
+    }
+}

@@ -1,0 +1,79 @@
+package io.wgfabric.spring;
+
+import io.wgfabric.peer.FabricPeer;
+import java.io.File;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.util.PatternMatchUtils;
+import org.springframework.util.StringUtils;
+
+/**
+ * The properties {@code fabric.peer.*}.
+ *
+ * @param enabled Whether the application is a peer. By default it is, unless it configures only a manager.
+ * @param token Join token. It must be ephemeral unless there is a data directory.
+ * @param tokenFile File that contains the join token.
+ * @param idTokenFile File with a JWT from the workload's platform, instead of a token. Requires the pin and managers.
+ * @param pin Public fingerprint of the cluster, from 'fabric token rules'.
+ * @param managers Managers (HOST:PORT) to try before those that the token or the data directory lists.
+ * @param name Node name to request. By default, the hostname.
+ * @param dataDirectory Directory that keeps the node's identity between runs. By default, it stays in memory.
+ * @param startTimeout How long to wait for the tunnel after joining, such as for an approval.
+ * @param services Services to announce while the application is ready.
+ */
+@ConfigurationProperties("fabric.peer")
+record FabricPeerProperties(
+        @Nullable Boolean enabled,
+        @Nullable String token,
+        @Nullable File tokenFile,
+        @Nullable File idTokenFile,
+        @Nullable String pin,
+        @DefaultValue List<String> managers,
+        @Nullable String name,
+        @Nullable File dataDirectory,
+        @DefaultValue("30s") Duration startTimeout,
+        @DefaultValue List<String> services,
+        @DefaultValue Server server,
+        @DefaultValue Security security,
+        @DefaultValue Clients clients) {
+
+    enum Listen {
+        OVERLAY,
+        BOTH,
+        HOST
+    }
+
+    /** @param listen Where the web server listens on server.port. */
+    record Server(@DefaultValue("overlay") Listen listen) {}
+
+    /** @param enabled Whether Spring Security authenticates a request as the calling node. */
+    record Security(@DefaultValue("true") boolean enabled) {}
+
+    /**
+     * @param http Whether the HTTP clients that Spring Boot builds can reach the overlay.
+     * @param overlayHosts Additional hosts to reach through the overlay. An asterisk matches any text.
+     * @param directHosts Hosts to reach through the host's network, whatever their name. An asterisk matches any text.
+     */
+    record Clients(
+            @DefaultValue("true") boolean http,
+            @DefaultValue List<String> overlayHosts,
+            @DefaultValue List<String> directHosts) {
+        boolean usesOverlay(FabricPeer peer, String host) {
+            return !matches(directHosts, host) && (matches(overlayHosts, host) || peer.isOverlayHost(host));
+        }
+
+        private static boolean matches(List<String> patterns, String host) {
+            String name = StringUtils.trimTrailingCharacter(host, '.');
+            return patterns.stream().anyMatch(pattern -> PatternMatchUtils.simpleMatchIgnoreCase(pattern, name));
+        }
+    }
+
+    /** Omits the token. */
+    @Override
+    public String toString() {
+        return "FabricPeerProperties[name=" + name + "]";
+    }
+}

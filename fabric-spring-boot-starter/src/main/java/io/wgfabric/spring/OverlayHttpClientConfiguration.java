@@ -1,0 +1,95 @@
+package io.wgfabric.spring;
+
+import io.wgfabric.peer.FabricPeer;
+import java.io.IOException;
+import java.net.Proxy;
+import java.net.ProxySelector;
+import java.net.SocketAddress;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.http.client.ClientHttpRequestFactoryBuilder;
+import org.springframework.boot.http.client.JdkClientHttpRequestFactoryBuilder;
+import org.springframework.boot.http.client.reactive.ClientHttpConnectorBuilder;
+import org.springframework.boot.http.client.reactive.JdkClientHttpConnectorBuilder;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.MapPropertySource;
+import org.springframework.http.client.ClientHttpRequestFactory;
+
+/**
+ * Lets the HTTP clients that Spring Boot builds reach the overlay. They use the JDK's client, which chooses a proxy for
+ * each request and redirect without resolving the name.
+ */
+@Configuration(proxyBeanMethods = false)
+@ConditionalOnClass({ClientHttpRequestFactoryBuilder.class, ClientHttpRequestFactory.class})
+@ConditionalOnBooleanProperty(name = "fabric.peer.clients.http", matchIfMissing = true)
+final class OverlayHttpClientConfiguration {
+    /** The first two are for Spring Boot 4, and the others for 3.5. */
+    private static final Map<String, Object> DEFAULTS = Map.of(
+            "spring.http.clients.imperative.factory", "jdk",
+            "spring.http.clients.reactive.connector", "jdk",
+            "spring.http.client.factory", "jdk",
+            "spring.http.reactiveclient.connector", "jdk");
+
+    private OverlayHttpClientConfiguration() {}
+
+    @Bean
+    static BeanFactoryPostProcessor fabricHttpClientDefaults(ConfigurableEnvironment environment) {
+        return beans -> environment.getPropertySources().addLast(new MapPropertySource("fabricDefaults", DEFAULTS));
+    }
+
+    @Bean
+    static BeanPostProcessor fabricHttpClientPostProcessor(BeanFactory beans) {
+        Consumer<HttpClient.Builder> routing = client -> client.proxy(new RoutingProxySelector(
+                beans.getBean(FabricPeer.class),
+                beans.getBean(FabricPeerProperties.class).clients()));
+        return new BeanPostProcessor() {
+            @Override
+            public Object postProcessAfterInitialization(Object bean, String name) {
+                if (bean instanceof JdkClientHttpRequestFactoryBuilder builder) {
+                    return builder.withHttpClientCustomizer(routing);
+                }
+                if (bean instanceof JdkClientHttpConnectorBuilder builder) {
+                    return builder.withHttpClientCustomizer(routing);
+                }
+                if (bean instanceof ClientHttpRequestFactoryBuilder || bean instanceof ClientHttpConnectorBuilder) {
+                    throw new FabricStartupException(
+                            bean.getClass().getSimpleName() + " would send requests for nodes to the host's network",
+                            "Use the JDK's HTTP client, or set fabric.peer.clients.http=false.");
+                }
+                return bean;
+            }
+        };
+    }
+
+    /** Selects the peer's proxy for the overlay, and the JVM's proxy settings for other hosts. */
+    private static final class RoutingProxySelector extends ProxySelector {
+        private final FabricPeer peer;
+        private final FabricPeerProperties.Clients clients;
+
+        RoutingProxySelector(FabricPeer peer, FabricPeerProperties.Clients clients) {
+            this.peer = peer;
+            this.clients = clients;
+        }
+
+        @Override
+        public List<Proxy> select(URI uri) {
+            ProxySelector selector = clients.usesOverlay(peer, uri.getHost()) ? peer.proxySelector() : getDefault();
+            return selector == null ? List.of(Proxy.NO_PROXY) : selector.select(uri);
+        }
+
+        @Override
+        public void connectFailed(URI uri, SocketAddress address, IOException failure) {
+            // The JDK's client tries only the first proxy.
+        }
+    }
+}

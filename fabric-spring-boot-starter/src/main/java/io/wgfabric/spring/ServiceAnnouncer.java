@@ -1,0 +1,79 @@
+package io.wgfabric.spring;
+
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.peer.FabricPeer;
+import java.io.IOException;
+import java.util.List;
+import org.springframework.boot.availability.AvailabilityChangeEvent;
+import org.springframework.boot.availability.ReadinessState;
+import org.springframework.context.ApplicationListener;
+import org.springframework.context.SmartLifecycle;
+
+/**
+ * Announces the services while the application is ready. It is in the last lifecycle phase, so it withdraws them before
+ * the web server begins its graceful shutdown. Thread-safe.
+ */
+final class ServiceAnnouncer implements SmartLifecycle, ApplicationListener<AvailabilityChangeEvent<ReadinessState>> {
+    private static final System.Logger LOGGER = System.getLogger(ServiceAnnouncer.class.getName());
+
+    private final FabricPeer peer;
+    private final List<NodeName> services;
+    private boolean running;
+    private boolean ready;
+    private volatile boolean announcing;
+
+    ServiceAnnouncer(FabricPeer peer, FabricPeerProperties properties) {
+        this.peer = peer;
+        services = properties.services().stream().map(NodeName::new).toList();
+    }
+
+    @Override
+    public synchronized void onApplicationEvent(AvailabilityChangeEvent<ReadinessState> event) {
+        ready = event.getState() == ReadinessState.ACCEPTING_TRAFFIC;
+        reconcile();
+    }
+
+    @Override
+    public synchronized void start() {
+        running = true;
+        reconcile();
+    }
+
+    @Override
+    public synchronized void stop() {
+        running = false;
+        reconcile();
+    }
+
+    @Override
+    public synchronized boolean isRunning() {
+        return running;
+    }
+
+    int announcedServices() {
+        return announcing ? services.size() : 0;
+    }
+
+    private void reconcile() {
+        if (announcing == (running && ready)) {
+            return;
+        }
+        announcing = running && ready;
+        for (NodeName service : services) {
+            try {
+                if (announcing) {
+                    peer.announce(service.text());
+                } else {
+                    peer.withdraw(service.text());
+                }
+            } catch (IOException e) {
+                LOGGER.log(
+                        System.Logger.Level.WARNING,
+                        "The {0} of service {1} is pending: {2}",
+                        announcing ? "announcement" : "withdrawal",
+                        service,
+                        e.getMessage());
+            }
+        }
+    }
+}

@@ -1,0 +1,222 @@
+package io.wgfabric.spring;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.sun.net.httpserver.HttpServer;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.wgfabric.peer.ExposedPort;
+import io.wgfabric.peer.FabricPeer;
+import io.wgfabric.test.TestFabric;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.URI;
+import java.net.UnknownHostException;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.boot.availability.AvailabilityChangeEvent;
+import org.springframework.boot.availability.ReadinessState;
+import org.springframework.boot.context.properties.bind.BindException;
+import org.springframework.boot.context.properties.bind.BindHandler;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
+import org.springframework.boot.test.context.SpringBootTest;
+import org.springframework.context.ApplicationContext;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.ResponseEntity;
+import org.springframework.test.annotation.DirtiesContext;
+import org.springframework.web.client.ResourceAccessException;
+import org.springframework.web.client.RestClient;
+import org.springframework.web.reactive.function.client.WebClient;
+
+/** Tests the defaults of the starter in one application. */
+@Tag("spring")
+@SpringBootTest(
+        classes = PeerApplication.class,
+        webEnvironment = SpringBootTest.WebEnvironment.DEFINED_PORT,
+        properties = {
+            PeerApplication.WITHOUT_DATABASE,
+            "server.port=28080",
+            "server.forward-headers-strategy=native",
+            "management.endpoint.health.show-details=always",
+            "fabric.peer.services=orders",
+            "fabric.peer.token=unused"
+        })
+@AutoConfigureTestFabric(name = "orders-1", tags = "orders")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@DirtiesContext
+class AutoConfigureTestFabricTest {
+    private final ApplicationContext context;
+    private final FabricPeer web;
+    private final HttpClient client;
+
+    @Autowired
+    AutoConfigureTestFabricTest(ApplicationContext context, TestFabric fabric) throws IOException {
+        this.context = context;
+        web = fabric.addPeer("web-1", "web");
+        client = HttpClient.newBuilder().proxy(web.proxySelector()).build();
+    }
+
+    private static HttpRequest.Builder request(String path) {
+        return HttpRequest.newBuilder(URI.create("http://orders:28080" + path));
+    }
+
+    private HttpResponse<String> send(HttpRequest.Builder request) throws Exception {
+        return client.send(request.build(), HttpResponse.BodyHandlers.ofString());
+    }
+
+    @Test
+    void callerIsThePrincipalDespiteForwardedHeaders() throws Exception {
+        assertEquals(
+                "web-1 [tag:web] " + web.addresses().get(0).getHostAddress(),
+                send(request("/caller").header("X-Forwarded-For", "192.0.2.1")).body());
+    }
+
+    @Test
+    void asyncAndErrorDispatchesKeepTheCaller() throws Exception {
+        assertEquals(web.id().text(), send(request("/async")).body());
+        assertEquals(404, send(request("/missing")).statusCode());
+    }
+
+    @Test
+    void onlyBrowsersNeedCsrfTokens() throws Exception {
+        var post = request("/caller").POST(HttpRequest.BodyPublishers.noBody());
+        assertEquals(200, send(post).statusCode());
+        assertEquals(403, send(post.header("Origin", "https://example.com")).statusCode());
+    }
+
+    @Test
+    void opensNoHostPort() {
+        assertThrows(ConnectException.class, () -> new Socket("localhost", 28080).close());
+    }
+
+    @Test
+    void serviceFollowsReadiness() throws Exception {
+        AvailabilityChangeEvent.publish(context, ReadinessState.REFUSING_TRAFFIC);
+        await().untilAsserted(() -> assertThrows(UnknownHostException.class, () -> web.resolve("orders")));
+        assertEquals(0, gauge("fabric.peer.services"));
+
+        AvailabilityChangeEvent.publish(context, ReadinessState.ACCEPTING_TRAFFIC);
+        assertEquals(200, send(request("/caller")).statusCode());
+        assertEquals(1, gauge("fabric.peer.services"));
+    }
+
+    @Test
+    void reportsHealthAndMetrics() throws Exception {
+        String health = send(request("/actuator/health/fabricPeer")).body();
+        assertTrue(health.contains("UP") && health.contains("orders-1"), health);
+        assertEquals(1, gauge("fabric.peer.up"));
+        assertTrue(gauge("fabric.peer.revision") > 0);
+    }
+
+    private double gauge(String name) {
+        return context.getBean(MeterRegistry.class).get(name).gauge().value();
+    }
+
+    @Test
+    void httpClientsChooseTheNetworkForEachRequestAndRedirect() throws IOException {
+        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        server.createContext("/", exchange -> {
+            exchange.getResponseHeaders().add("Location", "http://web-1/overlay");
+            exchange.sendResponseHeaders(exchange.getRequestURI().getPath().equals("/overlay") ? 202 : 302, -1);
+            exchange.close();
+        });
+        server.start();
+        ExposedPort port = web.expose(80, server.getAddress());
+        try (port) {
+            RestClient rest = context.getBean(RestClient.Builder.class).build();
+            WebClient reactive = context.getBean(WebClient.Builder.class).build();
+            context.getBean(TestFabric.class).addService("shop", "web");
+            web.announce("shop");
+            for (String host : List.of(
+                    "shop",
+                    "web-1.fabric.internal",
+                    "localhost:" + server.getAddress().getPort())) {
+                String url = "http://" + host;
+                assertEquals(
+                        HttpStatus.ACCEPTED,
+                        rest.get().uri(url).retrieve().toBodilessEntity().getStatusCode());
+                assertEquals(
+                        HttpStatus.ACCEPTED,
+                        reactive.get()
+                                .uri(url)
+                                .retrieve()
+                                .toBodilessEntity()
+                                .map(ResponseEntity::getStatusCode)
+                                .block());
+            }
+            String error = assertThrows(
+                            ResourceAccessException.class,
+                            () -> rest.get().uri("http://missing").retrieve().toBodilessEntity())
+                    .toString();
+            assertTrue(error.contains("no such node"), error);
+            port.close(Duration.ZERO);
+        } finally {
+            server.stop(0);
+        }
+    }
+
+    @Test
+    void classifiesHosts() {
+        var clients = new FabricPeerProperties.Clients(true, List.of("*.corp.example"), List.of("legacy"));
+        var overlay = List.of(
+                "missing",
+                "db-1.",
+                "DB-1.Fabric.Internal.",
+                "a.CORP.example.",
+                web.addresses().get(0).getHostAddress(),
+                "[" + web.addresses().get(1).getHostAddress() + "]");
+        var direct = List.of("legacy", "localhost", "example.com", "notfabric.internal", "192.0.2.1", "[::1]");
+        overlay.forEach(host -> assertTrue(clients.usesOverlay(web, host), host));
+        direct.forEach(host -> assertFalse(clients.usesOverlay(web, host), host));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "jdbc:postgresql://localhost/x",
+                "jdbc:postgresql://[::1]:5432/x?user=a@b",
+                "jdbc:postgresql:x",
+                "jdbc:mysql://user:secret@db.example.com:3306/x",
+                "jdbc:oracle:thin:@tcps://db.example.com:1521/x",
+                "jdbc:tc:postgresql:16://ignored/x",
+                "jdbc:h2:mem:x",
+                "jdbc:mariadb://db-1/x?socketFactory=Own"
+            })
+    void leavesOtherJdbcUrlsAlone(String url) {
+        assertEquals(url, bind(url));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"jdbc:mysql://user:secret@db-1/x", "jdbc:sqlserver://db-1;a=b", "jdbc:oracle:thin:@db-1:1521:x"})
+    void rejectsJdbcUrlsThatWouldLeaveTheOverlay(String url) {
+        assertInstanceOf(
+                FabricStartupException.class,
+                assertThrows(BindException.class, () -> bind(url)).getCause());
+    }
+
+    private String bind(String url) {
+        return new Binder(new MapConfigurationPropertySource(Map.of("url", url)))
+                .bind("url", Bindable.of(String.class), new JdbcUrlAdvisor(context).apply(BindHandler.DEFAULT))
+                .get();
+    }
+}
