@@ -85,7 +85,8 @@ public final class FabricPeerAutoConfiguration {
         public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
             Binder binder = Binder.get(context.getEnvironment());
             return binder.bind("fabric.peer.enabled", Boolean.class)
-                    .orElseGet(() -> hasProperties(binder, "fabric.peer") || !hasProperties(binder, "fabric.manager"));
+                    .orElseGet(() ->
+                            hasProperties(binder, "fabric.peer") || !FabricManagerProperties.isConfigured(binder));
         }
 
         private static boolean hasProperties(Binder binder, String prefix) {

@@ -302,7 +302,7 @@ class PeerAutoConfigurationTest {
                 .web(WebApplicationType.NONE)
                 .build();
         assertTrue(assertThrows(BeansException.class, application::run).contains(FabricStartupException.class));
-        for (String property : List.of("--fabric.peer.enabled=false", "--fabric.manager.port=7443")) {
+        for (String property : List.of("--fabric.peer.enabled=false", "--fabric.manager.members=m1")) {
             try (var context = application.run(property)) {
                 assertEquals(Map.of(), context.getBeansOfType(FabricPeer.class));
             }

@@ -1,0 +1,111 @@
+package io.wgfabric.spring;
+
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.binder.MeterBinder;
+import io.wgfabric.api.security.Authorizer;
+import io.wgfabric.core.EmbeddedFabric;
+import io.wgfabric.manager.EmbeddedManager;
+import io.wgfabric.manager.EmbeddedManager.Phase;
+import io.wgfabric.peer.FabricPeer;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.FactoryBean;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.autoconfigure.AbstractDependsOnBeanFactoryPostProcessor;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Condition;
+import org.springframework.context.annotation.ConditionContext;
+import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.core.type.AnnotatedTypeMetadata;
+import org.springframework.util.ClassUtils;
+
+/** Embeds a manager. It has an HTTPS server of its own, so the application's server and filters are not involved. */
+@AutoConfiguration
+@Conditional(FabricManagerAutoConfiguration.OnManagerEnabled.class)
+@EnableConfigurationProperties(FabricManagerProperties.class)
+final class FabricManagerAutoConfiguration {
+    @Bean
+    @Lazy(false)
+    RunningManager fabricRunningManager(
+            FabricManagerProperties properties,
+            ObjectProvider<Authorizer> authorizer,
+            ObjectProvider<Consumer<EmbeddedManager.Builder>> customizers) {
+        return RunningManager.start(properties, builder -> {
+            authorizer.ifAvailable(builder::authorizer);
+            customizers.orderedStream().forEach(customizer -> customizer.accept(builder));
+        });
+    }
+
+    @Bean(destroyMethod = "")
+    EmbeddedManager fabricManager(RunningManager running) {
+        return running.manager();
+    }
+
+    /** Returns a proxy, because the API exists only once a majority of the managers has started. */
+    @Bean(destroyMethod = "")
+    EmbeddedFabric embeddedFabric(EmbeddedManager manager) {
+        MethodInterceptor delegate = call -> AopUtils.invokeJoinpointUsingReflection(
+                AopUtils.isToStringMethod(call.getMethod()) ? manager : manager.fabric(),
+                call.getMethod(),
+                call.getArguments());
+        return ProxyFactory.getProxy(EmbeddedFabric.class, delegate);
+    }
+
+    /** A peer in the same application may need this manager both to join and to leave. */
+    @Bean
+    static AbstractDependsOnBeanFactoryPostProcessor fabricPeerDependsOnManager() {
+        return new AbstractDependsOnBeanFactoryPostProcessor(FabricPeer.class, "fabricRunningManager") {};
+    }
+
+    @Bean
+    @Conditional(OnHealthEnabled.class)
+    static FactoryBean<?> fabricManagerHealthIndicator(BeanFactory beans) {
+        return new HealthIndicatorFactory(() -> {
+            EmbeddedManager.Status status = beans.getBean(EmbeddedManager.class).status();
+            return status.phase() == Phase.READY ? Map.of() : Map.of(HealthIndicatorFactory.PROBLEM, status.detail());
+        });
+    }
+
+    @Bean
+    MeterBinder fabricManagerMetrics(EmbeddedManager manager) {
+        return registry -> {
+            for (Phase phase : Phase.values()) {
+                Gauge.builder("fabric.manager.phase", () -> manager.status().phase() == phase ? 1 : 0)
+                        .description("Whether the embedded manager is in this phase")
+                        .tag("phase", phase.name().toLowerCase(Locale.ROOT))
+                        .register(registry);
+            }
+        };
+    }
+
+    static final class OnHealthEnabled implements Condition {
+        @Override
+        public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
+            return HealthIndicatorFactory.isEnabled(context.getEnvironment(), "fabric-manager");
+        }
+    }
+
+    static final class OnManagerEnabled implements Condition {
+        @Override
+        public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
+            Binder binder = Binder.get(context.getEnvironment());
+            boolean enabled = binder.bind("fabric.manager.enabled", Boolean.class)
+                    .orElseGet(() -> FabricManagerProperties.isConfigured(binder));
+            if (enabled && !ClassUtils.isPresent("io.wgfabric.manager.EmbeddedManager", context.getClassLoader())) {
+                throw new FabricStartupException(
+                        "The properties fabric.manager.* are set, but the manager is not on the class path",
+                        "Add the dependency io.wgfabric:fabric-manager.");
+            }
+            return enabled;
+        }
+    }
+}

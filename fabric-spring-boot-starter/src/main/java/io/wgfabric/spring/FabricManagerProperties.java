@@ -1,0 +1,52 @@
+package io.wgfabric.spring;
+
+import java.io.File;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.bind.DefaultValue;
+
+/**
+ * The properties {@code fabric.manager.*}.
+ *
+ * @param enabled Whether the application embeds a manager. By default it does if a required property is set.
+ * @param dataDirectory Directory for the cluster state and the manager's keys. Required.
+ * @param members Addresses (HOST or HOST:PORT, default port 7443) of all managers, including this one. Required.
+ * @param secret At least 32 random characters, the same on all managers. Required.
+ * @param self This manager's entry in the members. By default, the one with a local address.
+ * @param name Node name, which cannot be changed later. By default, derived from the address.
+ * @param bind Listen address (HOST or HOST:PORT, default port 7443). By default, the member's port on all interfaces.
+ * @param replicationPort TCP port for replication between the managers. By default, 7800.
+ * @param pools Address pools of a new cluster. By default, 10.120.0.0/16.
+ * @param tunnel Whether the manager has a WireGuard interface. Requires CAP_NET_ADMIN.
+ * @param startupWait How long the application waits for the manager to be ready, before it starts without it.
+ */
+@ConfigurationProperties("fabric.manager")
+record FabricManagerProperties(
+        @Nullable Boolean enabled,
+        @Nullable File dataDirectory,
+        @DefaultValue List<String> members,
+        @Nullable String secret,
+        @Nullable String self,
+        @Nullable String name,
+        @Nullable String bind,
+        @Nullable Integer replicationPort,
+        @DefaultValue List<String> pools,
+        boolean tunnel,
+        @DefaultValue("30s") Duration startupWait) {
+    /** Ignores other names, because the CLI has FABRIC_MANAGER, and Kubernetes can set FABRIC_MANAGER_PORT. */
+    static boolean isConfigured(Binder binder) {
+        return Stream.of("data-directory", "members", "secret")
+                .anyMatch(name ->
+                        binder.bind("fabric.manager." + name, String[].class).isBound());
+    }
+
+    /** Omits the secret. */
+    @Override
+    public String toString() {
+        return "FabricManagerProperties[members=" + members + "]";
+    }
+}

@@ -1,0 +1,262 @@
+package io.wgfabric.spring;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.wgfabric.api.CommandRejectedException;
+import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.UnavailableException;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.Authorizer;
+import io.wgfabric.core.EmbeddedFabric;
+import io.wgfabric.manager.EmbeddedManager;
+import io.wgfabric.peer.FabricPeer;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.beans.BeansException;
+import org.springframework.boot.WebApplicationType;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.test.context.FilteredClassLoader;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.core.io.DefaultResourceLoader;
+import org.springframework.http.HttpHeaders;
+import org.springframework.web.bind.annotation.RequestMapping;
+import org.springframework.web.bind.annotation.RestController;
+
+/** Starts applications that embed a manager, next to Spring Security's defaults. Their ports are fixed. */
+@Tag("spring")
+@ExtendWith(OutputCaptureExtension.class)
+@Timeout(180)
+class ManagerAutoConfigurationTest {
+    private static final String HOST = "127.77.3.1";
+    private static final String SECRET = "s3cret".repeat(6);
+
+    private final HttpClient http = HttpClient.newHttpClient();
+
+    @TempDir
+    Path directory;
+
+    @EnableAutoConfiguration
+    @RestController
+    static class Shop {
+        @RequestMapping("/v1/status")
+        Map<String, String> status() {
+            return Map.of("shop", "open");
+        }
+
+        @Bean
+        Authorizer authorizer() {
+            return request -> CompletableFuture.completedFuture(!request.tags().contains("vetoed"));
+        }
+
+        @Bean
+        Consumer<EmbeddedManager.Builder> customizer() {
+            return builder -> builder.pools(List.of(Prefix.parse("10.99.0.0/16")));
+        }
+    }
+
+    static class OwnPeer {
+        @Bean
+        FabricPeer peer(EmbeddedFabric fabric) throws IOException {
+            var spec = CreateTokenRequest.builder().tags("shop").ephemeral(Duration.ofMinutes(5));
+            var request = new RequestId(UUID.randomUUID().toString());
+            var token = fabric.tokens().issue(Actor.application("shop"), request, spec.build());
+            String text = token.toCompletableFuture().join().text();
+            return FabricPeer.builder().name("shop").token(text).start();
+        }
+    }
+
+    private SpringApplicationBuilder application(String... properties) {
+        return new SpringApplicationBuilder(Shop.class)
+                .properties(
+                        PeerApplication.WITHOUT_DATABASE,
+                        "server.port=18080",
+                        "spring.main.banner-mode=off",
+                        "spring.security.user.password=staff",
+                        "management.endpoint.health.show-details=always",
+                        "fabric.manager.data-directory=" + directory.resolve("m1"),
+                        "fabric.manager.members=" + HOST,
+                        "fabric.manager.secret=" + SECRET)
+                .properties(properties);
+    }
+
+    private static String token(ApplicationContext context, String tag) {
+        var spec = CreateTokenRequest.builder()
+                .tags(tag)
+                .ephemeral(Duration.ofMinutes(5))
+                .build();
+        return context.getBean(EmbeddedFabric.class)
+                .tokens()
+                .issue(
+                        Actor.application("test"),
+                        new RequestId(UUID.randomUUID().toString()),
+                        spec)
+                .toCompletableFuture()
+                .join()
+                .text();
+    }
+
+    private static HttpRequest.Builder request(String path) {
+        return HttpRequest.newBuilder(URI.create("http://localhost:18080" + path));
+    }
+
+    private static HttpRequest.Builder staffRequest() {
+        return request("/v1/status")
+                .header("Authorization", "Basic " + HttpHeaders.encodeBasicAuth("user", "staff", null));
+    }
+
+    private HttpResponse<String> send(HttpRequest.Builder request) throws Exception {
+        return http.send(request.build(), HttpResponse.BodyHandlers.ofString());
+    }
+
+    private static double phase(ApplicationContext context, String phase) {
+        return context.getBean(MeterRegistry.class)
+                .get("fabric.manager.phase")
+                .tag("phase", phase)
+                .gauge()
+                .value();
+    }
+
+    @Test
+    void admitsAPeerAndLeavesTheApplicationAlone() throws Exception {
+        try (var context = application("fabric.manager=for-the-cli").run();
+                var peer = FabricPeer.builder().token(token(context, "web")).start()) {
+            assertEquals("10.99.0.2", peer.addresses().get(0).getHostAddress());
+            assertInstanceOf(
+                    CommandRejectedException.class,
+                    assertThrows(CompletionException.class, () -> token(context, "vetoed"))
+                            .getCause());
+            assertEquals(Map.of(), context.getBeansOfType(FabricPeer.class));
+
+            assertEquals(
+                    "{\"shop\":\"open\"}",
+                    send(staffRequest().header("Accept", "application/yaml, */*;q=0.1"))
+                            .body());
+            assertEquals(401, send(request("/v1/status")).statusCode());
+            assertEquals(
+                    401,
+                    send(staffRequest().POST(HttpRequest.BodyPublishers.noBody()))
+                            .statusCode(),
+                    "no CSRF token");
+        }
+        assertThrows(ConnectException.class, () -> new Socket(HOST, 7443).close());
+    }
+
+    @Test
+    void startsWithoutAMajorityAndBecomesHealthyWithOne() throws Exception {
+        String members = "fabric.manager.members=" + HOST + ",127.77.3.2";
+        try (var first = application(members, "fabric.manager.self=" + HOST, "fabric.manager.startup-wait=0s")
+                .run()) {
+            EmbeddedFabric fabric = first.getBean(EmbeddedFabric.class);
+            assertThrows(UnavailableException.class, fabric::clusterId);
+            var health = send(request("/actuator/health"));
+            assertEquals(503, health.statusCode());
+            assertTrue(
+                    health.body().contains("\"fabricManager\"") && health.body().contains("127.77.3.2"), health.body());
+            assertEquals(1, phase(first, "starting"));
+
+            try (var second = application(
+                            members,
+                            "fabric.manager.self=127.77.3.2",
+                            "fabric.manager.data-directory=" + directory.resolve("m2"),
+                            "fabric.manager.startup-wait=2m")
+                    .web(WebApplicationType.NONE)
+                    .lazyInitialization(true)
+                    .run()) {
+                await().until(() -> send(request("/actuator/health")).statusCode() == 200);
+                assertEquals(
+                        fabric.clusterId(), second.getBean(EmbeddedFabric.class).clusterId());
+                assertEquals(0, phase(first, "starting"));
+            }
+        }
+    }
+
+    @Test
+    void peerOfTheSameApplicationJoinsAndLeavesThroughItsManager() throws Exception {
+        String token;
+        try (var context = application("fabric.peer.enabled=true")
+                        .sources(OwnPeer.class)
+                        .run();
+                var web = FabricPeer.builder().token(token(context, "web")).start()) {
+            var overlay = HttpClient.newBuilder().proxy(web.proxySelector()).build();
+            var request = HttpRequest.newBuilder(URI.create("http://shop:18080/v1/status"))
+                    .build();
+            assertEquals(
+                    200,
+                    overlay.send(request, HttpResponse.BodyHandlers.discarding())
+                            .statusCode());
+            token = token(context, "shop");
+        }
+        for (int start = 0; start < 2; start++) {
+            try (var context = application("fabric.peer.token=" + token, "fabric.peer.name=shop")
+                    .web(WebApplicationType.NONE)
+                    .run()) {
+                assertEquals(
+                        "shop", context.getBean(FabricPeer.class).name().text(), "the previous peer must have left");
+                token = token(context, "shop");
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "secret=s3cret, at least 32 characters",
+        "secret=${AN_UNSET_VARIABLE_WITH_A_VERY_LONG_NAME}, unresolved placeholder",
+        "members=, are required",
+        "bind=192.0.2.1, Cannot start the manager's HTTPS server"
+    })
+    void explainsStartupFailuresWithoutTheSecret(String property, String advice, CapturedOutput output) {
+        assertThrows(
+                BeansException.class, application("fabric.manager." + property).web(WebApplicationType.NONE)::run);
+
+        assertTrue(output.getAll().contains("APPLICATION FAILED TO START")
+                && output.getAll().contains(advice));
+        assertFalse(output.getAll().contains("s3cret"));
+    }
+
+    @Test
+    void needsItsDependencyOnlyIfItIsConfigured() {
+        var application = new SpringApplicationBuilder(FabricManagerAutoConfiguration.class)
+                .web(WebApplicationType.NONE)
+                .resourceLoader(new DefaultResourceLoader(new FilteredClassLoader(EmbeddedManager.class)))
+                .build();
+
+        application
+                .run("--fabric.manager=m1", "--fabric.manager.port=tcp://10.0.0.1:7443")
+                .close();
+        var failure =
+                assertThrows(FabricStartupException.class, () -> application.run("--fabric.manager.members[0]=m1"));
+        assertTrue(failure.toString().contains("io.wgfabric:fabric-manager"));
+    }
+}
