@@ -72,7 +72,7 @@ public final class UserspacePeerBenchmark {
     private void measure() throws IOException {
         NodeDriver ordinary = join();
         NodeDriver userspace = join("--userspace");
-        Address peer = startPeer();
+        Address peer = startPeer(fabric, server, JavaCommandLineBuilder.forMainClass(TcpTransferMain.class, "serve", server.newTempPath()));
         Process baseline = startBaseline();
         try {
             compare(peer, "");
@@ -99,9 +99,9 @@ public final class UserspacePeerBenchmark {
         return node;
     }
 
-    private Address startPeer() {
-        server.setApplication(
-                JavaCommandLineBuilder.forMainClass(TcpTransferMain.class, "serve", server.newTempPath()), Map.of());
+    /** Starts an application, and returns its address once the first peer reaches it. */
+static Address startPeer(ClusterDriver fabric, NamespaceTestHost server, List<String> command) {
+server.setApplication(command, Map.of());
         server.start(Map.of("FABRIC_TOKEN", fabric.peerToken().text()), List.of());
         String ready = Await.value(
                 "the peer to start",
@@ -110,7 +110,7 @@ public final class UserspacePeerBenchmark {
                         .filter(line -> line.startsWith(TcpTransferMain.READY_PREFIX))
                         .findFirst());
         Address address = Address.parse(ready.substring(TcpTransferMain.READY_PREFIX.length()));
-        client.awaitPing(address);
+        fabric.node("p1").host().awaitPing(address);
         return address;
     }
 
@@ -156,10 +156,10 @@ public final class UserspacePeerBenchmark {
         int seconds = BenchmarkRun.intOption("seconds", 4);
         for (int port : List.of(TcpTransferMain.DISCARD_PORT, TcpTransferMain.SOURCE_PORT)) {
             String name = (port == TcpTransferMain.DISCARD_PORT ? "receive" : "send") + condition;
-            var unused = new Round(transfer(peer, port, 1), transfer(BASELINE, port, 1));
+            var unused = new Round(transfer(client, peer, port, 1), transfer(client, BASELINE, port, 1));
             List<Round> samples = rounds.computeIfAbsent(name, key -> new ArrayList<>());
             for (int i = 0; i < BenchmarkRun.intOption("rounds", 7); i++) {
-                Round round = new Round(transfer(peer, port, seconds), transfer(BASELINE, port, seconds));
+                Round round = new Round(transfer(client, peer, port, seconds), transfer(client, BASELINE, port, seconds));
                 BenchmarkRun.print(
                         "%s: %.0f and %.0f Mbit/s, load %.1f",
                         name, round.peer(), round.baseline(), run.sampleLoadAverage());
@@ -177,7 +177,7 @@ public final class UserspacePeerBenchmark {
         }
     }
 
-    private double transfer(Address address, int port, int seconds) {
+    static double transfer(NamespaceTestHost client, Address address, int port, int seconds) {
         return Double.parseDouble(
                 client.runChecked(JavaCommandLineBuilder.forMainClass(TcpTransferMain.class, address, port, seconds)
                                 .toArray(String[]::new))
