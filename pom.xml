@@ -94,6 +94,7 @@
     <!-- Must match Spring Boot's version. -->
     <flyway.version>12.11.0</flyway.version>
     <go.version>1.26.8</go.version>
+    <grpc.version>1.85.1</grpc.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <httpcore.version>5.4.4</httpcore.version>
     <!-- Must use the same minor version of JGroups as this project. -->
@@ -112,9 +113,12 @@
     <jose4j.version>0.9.7</jose4j.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
+    <kafka.version>4.4.0</kafka.version>
     <keycloak.version>26.7.3</keycloak.version>
+    <lettuce.version>7.9.0.RELEASE</lettuce.version>
     <mashona.version>1.1.0</mashona.version>
     <micrometer.version>1.17.2</micrometer.version>
+    <mongodb.version>5.15.0</mongodb.version>
     <netty.version>4.2.22.Final</netty.version>
     <nimbus-jose.version>10.11.1</nimbus-jose.version>
     <nimbus-oidc.version>11.39</nimbus-oidc.version>
@@ -809,6 +813,13 @@
       </properties>
       <modules>
         <module>dist</module>
+      </modules>
+    </profile>
+    <!-- Adds the tests with Kafka, MongoDB and other large libraries; the stage 'libraries' runs them. -->
+    <profile>
+      <id>libraries</id>
+      <modules>
+        <module>library-tests</module>
       </modules>
     </profile>
     <!-- Makes exec:exec@bench skip the modules that scale-tests depends on. -->

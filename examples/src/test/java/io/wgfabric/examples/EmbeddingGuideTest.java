@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -43,7 +44,8 @@ class EmbeddingGuideTest {
      * The Maven modules that are not listed in the BOM. These are the BOM itself, the distribution, the examples and
      * the tests.
      */
-    private static final Set<String> UNPUBLISHED_MODULES = Set.of("fabric-bom", "dist", "examples", "scale-tests");
+    private static final Set<String> UNPUBLISHED_MODULES =
+            Set.of("fabric-bom", "dist", "examples", "library-tests", "scale-tests");
 
     private static final String EMBED_TUTORIAL = "docs/tutorials/embed.md";
     private static final String TESTCONTAINERS_TUTORIAL = "docs/tutorials/testcontainers.md";
@@ -151,6 +153,31 @@ class EmbeddingGuideTest {
         blocks.forEach(block -> assertTrue(program.contains(stripIndentation(block)), block));
         String pom = stripIndentation(onlyBlock(EMBED_TUTORIAL, "xml"));
         assertTrue(pom.contains(stripIndentation(onlyBlock("README.md", "xml"))));
+    }
+
+    /** The sources run in the {@code libraries} stage. */
+    @Test
+    void librariesPageShowsTheTestedCodeAndVersions() throws IOException {
+        String page = "docs/reference/java-libraries.md";
+        var sources = new StringBuilder();
+        try (var files = Files.newDirectoryStream(ROOT.resolve("library-tests/src/test/java/io/wgfabric/libraries"))) {
+            for (Path file : files) {
+                sources.append(stripIndentation(Files.readString(file)));
+            }
+        }
+        List<String> blocks = codeBlocks(page, "\\w+");
+        assertFalse(blocks.isEmpty());
+        blocks.forEach(block -> assertTrue(sources.indexOf(stripIndentation(block)) >= 0, block));
+
+        var rows = Pattern.compile("(?m)^\\| \\[(\\w+)]\\S+ \\| ([\\d.]+) ")
+                .matcher(read(page))
+                .results()
+                .toList();
+        assertFalse(rows.isEmpty());
+        for (var row : rows) {
+            String property = "<" + row.group(1).toLowerCase(Locale.ROOT) + ".version>" + row.group(2) + ".";
+            assertTrue(read("pom.xml").contains(property), row.group());
+        }
     }
 
     /** The source file runs in the {@code containers} stage. The page omits its package, comment and tag. */
