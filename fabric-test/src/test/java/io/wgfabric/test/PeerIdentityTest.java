@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.internal.local.AgentApiClient;
 import io.wgfabric.agent.internal.settings.HostSettingsStore;
@@ -111,11 +110,6 @@ final class PeerIdentityTest extends ClusterTestBase {
                 .managers(List.of(
                         Objects.requireNonNull(node("manager").orElseThrow().services())
                                 .api()));
-    }
-
-    private static void assertStartFails(String expected, FabricPeer.Builder builder) {
-        String message = assertThrows(IOException.class, builder::start).toString();
-        assertTrue(message.contains(expected), message);
     }
 
     private static void awaitProblem(FabricPeer peer, String problem) {
