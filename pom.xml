@@ -96,7 +96,6 @@
     <go.version>1.26.8</go.version>
     <grpc.version>1.85.1</grpc.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
-    <httpcore.version>5.4.4</httpcore.version>
     <!-- Must use the same minor version of JGroups as this project. -->
     <infinispan.version>16.3.1</infinispan.version>
     <!-- Only javac reads these annotations, so their version need not match. -->
@@ -820,6 +819,13 @@
       <id>libraries</id>
       <modules>
         <module>library-tests</module>
+      </modules>
+    </profile>
+    <!-- Builds the tutorial's service, which has Spring Boot's parent POM, without installing the libraries first. -->
+    <profile>
+      <id>orders</id>
+      <modules>
+        <module>examples/orders</module>
       </modules>
     </profile>
     <!-- Makes exec:exec@bench skip the modules that scale-tests depends on. -->

@@ -39,6 +39,10 @@
       <groupId>io.wgfabric</groupId>
       <artifactId>fabric-manager</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.wgfabric</groupId>
+      <artifactId>fabric-spring-boot-starter</artifactId>
+    </dependency>
     <!-- Only for managers that call tunnel(). -->
     <dependency>
       <groupId>io.wgfabric</groupId>
@@ -62,23 +66,6 @@
     <dependency>
       <groupId>io.wgfabric</groupId>
       <artifactId>fabric-cli</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.wgfabric</groupId>
-      <artifactId>fabric-peer</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.postgresql</groupId>
-      <artifactId>postgresql</artifactId>
-      <version>${postgresql.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.httpcomponents.core5</groupId>
-      <artifactId>httpcore5</artifactId>
-      <version>${httpcore.version}</version>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -2,13 +2,13 @@ package io.wgfabric.examples;
 
 import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.UnavailableException;
+import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.manager.EmbeddedManager;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.SpringBootConfiguration;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
-import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ResponseEntity;
@@ -22,11 +22,20 @@ import org.springframework.web.server.ResponseStatusException;
 
 /**
  * Shows how to embed a manager in a Spring Boot application. The application is an online shop with the same routes as
- * {@link JavalinExample}. Spring discovers the library's Jackson module automatically.
+ * {@link JavalinExample}. The starter runs the manager on port 7443, and the shop keeps port 8080.
+ *
+ * <p>Start it on each of three machines with the same environment:
+ *
+ * <pre>
+ * FABRIC_MANAGER_DATA_DIRECTORY=/var/lib/shop
+ * FABRIC_MANAGER_MEMBERS=10.0.0.1,10.0.0.2,10.0.0.3
+ * FABRIC_MANAGER_SECRET=…    from 'openssl rand -hex 32'; authenticates the members
+ * SHOP_KEY=…                 the API key of the shop's staff
+ * </pre>
  */
 @SpringBootConfiguration(proxyBeanMethods = false)
 @EnableAutoConfiguration
-@Import({TomcatFabricConfiguration.class, SpringBootExample.CustomerController.class})
+@Import(SpringBootExample.CustomerController.class)
 public class SpringBootExample {
     public static void main(String[] arguments) {
         var unused = SpringApplication.run(SpringBootExample.class, arguments)
@@ -35,18 +44,12 @@ public class SpringBootExample {
                 .thenRun(() -> System.out.println("Shop is ready."));
     }
 
-    /** Starts the embedded manager, which Spring closes on shutdown. */
-    @Bean
-    EmbeddedManager manager() {
-        return CustomerProvisioningService.managerBuilder().start();
-    }
-
     @RestController
     static class CustomerController {
         private final CustomerProvisioningService shop;
 
-        CustomerController(EmbeddedManager manager) {
-            shop = new CustomerProvisioningService(manager::fabric, CustomerProvisioningService.requireEnv("SHOP_KEY"));
+        CustomerController(EmbeddedFabric fabric) {
+            shop = new CustomerProvisioningService(() -> fabric, CustomerProvisioningService.requireEnv("SHOP_KEY"));
         }
 
         @PostMapping("/customers/{customer}/orders/{order}/{boxes}")

@@ -16,18 +16,18 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Verifies that an embedded manager relays over TLS, on the application's own HTTPS port. Requires root. */
+/** Verifies that an embedded manager relays over TLS, with each HTTP server. Requires root. */
 @Tag("embedding")
 class EmbeddedRelayTest {
     /** The replies in 40 s, which exceeds the 30 s after which servlet containers end a request by default. */
     private static final int REPLIES = 400;
 
     @ParameterizedTest
-    @ValueSource(classes = {JavalinExample.class, SpringBootExample.class})
+    @ValueSource(classes = {JavalinExample.class, SpringBootExample.class, TomcatManagerMain.class})
     void boxWithoutUdpIsReachableWithoutLoss(Class<?> application) {
-        try (ClusterDriver shop = ExampleApplicationDriver.start(
-                ClusterDriver.of(1, 0).withRoutedNetwork(), application, self -> List.of())) {
-            JoinToken token = new JoinToken("acme", ExampleApplicationDriver.sell(shop.manager(), "acme", "first", 2));
+        try (ClusterDriver shop = new ExampleApplicationDriver(application)
+                .start(ClusterDriver.of(1, 0).withRoutedNetwork(), /* tunnels= */ true)) {
+            JoinToken token = shop.createToken(NodeRole.PEER, 2);
             NodeDriver open = shop.addPeer(token, List.of());
             NodeDriver blocked = shop.createNode(NodeRole.PEER);
             blocked.host().nft("""

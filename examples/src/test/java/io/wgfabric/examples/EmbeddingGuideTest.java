@@ -27,7 +27,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.boot.SpringBootVersion;
 
 /**
  * Checks that the Java code in the documentation compiles and runs, or is quoted from a source file that other tests run.
@@ -45,9 +47,10 @@ class EmbeddingGuideTest {
      * the tests.
      */
     private static final Set<String> UNPUBLISHED_MODULES =
-            Set.of("fabric-bom", "dist", "examples", "library-tests", "scale-tests");
+            Set.of("fabric-bom", "dist", "examples", "examples/orders", "library-tests", "scale-tests");
 
     private static final String EMBED_TUTORIAL = "docs/tutorials/embed.md";
+    private static final String PEER_TUTORIAL = "docs/tutorials/java-peer.md";
     private static final String TESTCONTAINERS_TUTORIAL = "docs/tutorials/testcontainers.md";
     private static final String REFERENCE = "docs/reference/java-api.md";
 
@@ -180,6 +183,17 @@ class EmbeddingGuideTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "xml,pom.xml",
+        "properties,src/main/resources/application.properties",
+        "java,src/main/java/shop/OrderController.java"
+    })
+    void peerTutorialQuotesTheExampleService(String language, String file) throws IOException {
+        String block = codeBlocks(PEER_TUTORIAL, language).get(0);
+        assertTrue(stripIndentation(read("examples/orders/" + file)).contains(stripIndentation(block)), block);
+    }
+
     /** The source file runs in the {@code containers} stage. The page omits its package, comment and tag. */
     @Test
     void testcontainersTutorialShowsManagerOutageTest() throws IOException {
@@ -199,7 +213,7 @@ class EmbeddingGuideTest {
     }
 
     /** Runs a program in a new JVM and returns its standard output. */
-    private static String run(String... mainClassAndArguments) {
+    static String run(String... mainClassAndArguments) {
         var result = ExternalCommandRunner.run(PROGRAM_TIMEOUT, Map.of(), java(mainClassAndArguments));
         assertTrue(result.ok(), result.err());
         return result.out();
@@ -212,9 +226,10 @@ class EmbeddingGuideTest {
     @Test
     void documentedVersionsMatchBuild() throws IOException {
         Pattern dependency = Pattern.compile("io.wgfabric</groupId>\\s*<artifactId>.*\\s*<version>(.*)</version>");
-        for (String tutorial : List.of(EMBED_TUTORIAL, TESTCONTAINERS_TUTORIAL)) {
+        for (String tutorial : List.of(EMBED_TUTORIAL, PEER_TUTORIAL, TESTCONTAINERS_TUTORIAL)) {
             assertEquals(List.of(BuildVersion.text()), findAll(dependency, onlyBlock(tutorial, "xml")), tutorial);
         }
+        assertTrue(read("examples/orders/pom.xml").contains("<version>" + SpringBootVersion.getVersion() + "<"));
         assertTrue(read(REFERENCE).contains("the version is `" + BuildVersion.text() + "`"));
     }
 

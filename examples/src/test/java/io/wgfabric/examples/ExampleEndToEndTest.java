@@ -27,20 +27,20 @@ class ExampleEndToEndTest {
     @ParameterizedTest
     @ValueSource(classes = {JavalinExample.class, SpringBootExample.class})
     void boxesJoinRotateKeysAndSurviveShopOutage(Class<?> application) {
-        try (ClusterDriver shop = ExampleApplicationDriver.start(
-                ClusterDriver.of(3, 0).withRoutedNetwork(), application, self -> List.of())) {
-            List<NodeDriver> acme = join(shop, "acme");
-            List<NodeDriver> globex = join(shop, "globex");
+        var driver = new ExampleApplicationDriver(application);
+        try (ClusterDriver shop = driver.start(ClusterDriver.of(3, 0).withRoutedNetwork(), /* tunnels= */ true)) {
+            List<NodeDriver> acme = join(driver, shop, "acme");
+            List<NodeDriver> globex = join(driver, shop, "globex");
             assertIsolated(acme, globex);
             assertIsolated(globex, acme);
             assertLosslessRotation(acme.get(0), acme.get(1), "with all three managers running");
             for (NodeDriver member : shop.managers()) {
                 member.kill();
                 NodeDriver other = shop.manager();
-                Runnable order = () -> ExampleApplicationDriver.sell(other, "acme", "without-" + member, 1);
+                Runnable order = () -> driver.sell(other, "acme", "without-" + member, 1);
                 report("time to commit an order without " + member, Durations.measure(order));
                 assertConnected(globex);
-                String token = ExampleApplicationDriver.sell(other, "globex", "late-" + member, 1);
+                String token = driver.sell(other, "globex", "late-" + member, 1);
                 NodeDriver lateBox = shop.addPeer(new JoinToken("late", token), List.of());
                 Address target = globex.get(0).v4();
                 report(
@@ -54,9 +54,7 @@ class ExampleEndToEndTest {
             assertConnected(acme);
             assertLosslessRotation(acme.get(1), acme.get(0), "after the restart");
             assertIsolated(globex, acme);
-            assertEquals(
-                    BOXES,
-                    ExampleApplicationDriver.boxes(shop.manager(), "acme").size());
+            assertEquals(BOXES, driver.boxes(shop.manager(), "acme").size());
         }
     }
 
@@ -64,9 +62,8 @@ class ExampleEndToEndTest {
         System.out.println(label + ": " + measurement);
     }
 
-    private static List<NodeDriver> join(ClusterDriver shop, String customer) {
-        JoinToken token =
-                new JoinToken(customer, ExampleApplicationDriver.sell(shop.manager(), customer, customer, BOXES));
+    private static List<NodeDriver> join(ExampleApplicationDriver driver, ClusterDriver shop, String customer) {
+        JoinToken token = new JoinToken(customer, driver.sell(shop.manager(), customer, customer, BOXES));
         return IntStream.range(0, BOXES)
                 .mapToObj(number -> shop.addPeer(token, List.of()))
                 .toList();

@@ -11,6 +11,7 @@ import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.javalin.http.FabricPlugin;
+import io.wgfabric.javalin.internal.JettyServerFactory;
 import io.wgfabric.manager.EmbeddedManager;
 import io.wgfabric.manager.http.JdkHttpServerAdapter;
 import io.wgfabric.manager.http.RequestHandler;
@@ -40,19 +41,18 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.springframework.boot.tomcat.servlet.TomcatServletWebServerFactory;
-import org.springframework.boot.web.server.WebServer;
 
-/** Tests the manager API on the JDK HTTP server, Tomcat and Javalin. */
+/** Tests the manager API on the JDK HTTP server, Tomcat, the Spring Boot starter's Jetty and Javalin. */
 @Timeout(120)
 class HttpServerAdaptersTest {
     private enum ServerType {
         JDK,
         TOMCAT,
+        JETTY,
         JAVALIN
     }
 
-    private static AutoCloseable mount(ServerType serverType, EmbeddedManager manager) throws IOException {
+    private static AutoCloseable mount(ServerType serverType, EmbeddedManager manager) throws Exception {
         return switch (serverType) {
             case JDK -> {
                 HttpsServer server = HttpsServer.create(manager.address(), 0);
@@ -62,13 +62,8 @@ class HttpServerAdaptersTest {
                 server.start();
                 yield () -> server.stop(0);
             }
-            case TOMCAT -> {
-                TomcatServletWebServerFactory factory = new TomcatServletWebServerFactory();
-                new TomcatFabricConfiguration().fabricPort(manager).customize(factory);
-                WebServer server = factory.getWebServer(new TomcatFabricConfiguration().fabricServlet(manager));
-                server.start();
-                yield server::destroy;
-            }
+            case TOMCAT -> TomcatManagerMain.serve(manager)::destroy;
+            case JETTY -> JettyServerFactory.start(manager);
             case JAVALIN -> {
                 Javalin server = Javalin.create(config -> {
                             config.registerPlugin(new FabricPlugin(manager));
@@ -128,7 +123,7 @@ class HttpServerAdaptersTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"TOMCAT,/v1/join", "TOMCAT,/v1/../own", "JAVALIN,/v1/join", "JAVALIN,/own"})
+    @CsvSource({"TOMCAT,/v1/join", "JETTY,/v1/join", "JAVALIN,/v1/join", "JAVALIN,/own"})
     @Tag("embedding")
     void stalledClientsDoNotBlockAJoin(ServerType serverType, String path, @TempDir Path directory) throws Exception {
         try (EmbeddedManager manager = EmbeddedManager.builder(

@@ -33,7 +33,7 @@ class ModulePathTest {
 
     /** The entries of the test class path that an application of the manager, the peer and Javalin does not have. */
     private static final Pattern UNRELATED_ENTRY = Pattern.compile(
-            "/(examples|simulation|fabric-cli|fabric-lab)/target/"
+            "/(examples|simulation|fabric-cli|fabric-lab|fabric-spring-boot-starter)/target/"
                     + "|/org/(springframework|infinispan|apache|testcontainers|junit|postgresql|wildfly)/|/com/github/|/ch/qos/");
 
     @TempDir
@@ -48,7 +48,7 @@ class ModulePathTest {
         try (Stream<Path> application = Files.list(APPLICATION);
                 Stream<Path> examples = Files.list(EXAMPLES)) {
             Stream.concat(application, examples)
-                    .filter(file -> !file.getFileName().toString().matches("(Spring|Tomcat|Infinispan).*"))
+                    .filter(file -> !file.getFileName().toString().matches("(Spring|Infinispan).*"))
                     .forEach(file -> arguments.add(file.toString()));
         }
         assertEquals(0, ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments.toArray(String[]::new)));

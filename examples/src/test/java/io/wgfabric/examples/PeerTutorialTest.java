@@ -3,143 +3,74 @@ package io.wgfabric.examples;
 import static io.wgfabric.examples.EmbeddingGuideTest.codeBlocks;
 import static io.wgfabric.examples.EmbeddingGuideTest.onlyBlock;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.simulation.internal.cluster.ClusterDriver;
 import io.wgfabric.simulation.internal.cluster.NodeDriver;
 import io.wgfabric.simulation.internal.machine.Await;
-import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Pattern;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the code of the Java peer tutorial without privileges or a TUN device. The other nodes require root. */
+/** Follows the Java peer tutorial with the executable jar of {@code examples/orders}. Requires root. */
 @Tag("peertutorial")
 final class PeerTutorialTest {
     private static final String PAGE = "docs/tutorials/java-peer.md";
-    private static final String PASSWORD = "tutorial";
 
-    private Path project;
-
-    @BeforeEach
-    void createProject(@TempDir Path directory) throws IOException {
-        project = directory;
-        // Two users write here. A peer accepts that only in a sticky directory.
-        Files.setAttribute(project, "unix:mode", 01777);
-        Path jars = Files.createDirectories(project.resolve("target/dependency"));
-        for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
-            if (entry.endsWith(".jar")) {
-                Files.write(jars.resolve(Path.of(entry).getFileName()), Files.readAllBytes(Path.of(entry)));
+    @Test
+    void serviceAuthorizesByTagWithoutAHostPort(@TempDir Path project) throws IOException {
+        try (var deployment = new OrdersDeployment(project)) {
+            NodeDriver web = deployment.addPeer("web-1", "checkout");
+            NodeDriver laptop = deployment.addPeer("laptop", "support");
+            deployment.prepare();
+            OrdersDeployment.Replica replica = deployment.startReplica();
+            for (NodeDriver client : List.of(web, laptop)) {
+                Await.until(
+                        client + " to resolve the service",
+                        () -> client.run("getent", "hosts", OrdersDeployment.SERVICE)
+                                .ok());
             }
-        }
-        Pattern.compile("<artifactId>(.+?)</artifactId>\\s*<version>(.+?)<")
-                .matcher(onlyBlock(PAGE, "xml"))
-                .results()
-                .map(match -> match.group(1) + "-" + match.group(2) + ".jar")
-                .forEach(jar -> assertTrue(Files.exists(jars.resolve(jar)), jar + " is not the tested version"));
-    }
+            String post = OrdersDeployment.command("curl ");
+            String order = onlyBlock(PAGE, "json").strip().replaceFirst("orders-\\w+", replica.name());
 
-    @Test
-    void programQueriesPostgresAndGreetsCurl() throws IOException {
-        Files.writeString(
-                project.resolve("Orders.java"), codeBlocks(PAGE, "java").get(0));
-        List<String> commands = codeBlocks(PAGE, "sh");
-        try (ClusterDriver cluster = ClusterDriver.of(1, 0).withRoutedNetwork().start()) {
-            startPostgres(cluster.addPeer(cluster.network().add("db-1", NodeRole.PEER, 1)));
-            NodeDriver laptop = cluster.addPeer(cluster.network().add("laptop", NodeRole.PEER, 2));
-            NamespaceTestHost host = cluster.network().add("orders", NodeRole.PEER, 3);
-
-            Process program = host.spawn(
-                    Map.of("TOKEN", cluster.peerToken().text(), "PGPASSWORD", PASSWORD),
-                    host.logFile(),
-                    as("nobody", "exec " + commands.get(0)));
-            String response = Await.value("a response; see " + host.logFile(), () -> {
-                        assertTrue(program.isAlive(), "the program has exited; see " + host.logFile());
-                        return Optional.of(laptop.run("timeout", "30", "sh", "-c", commands.get(1)))
-                                .filter(ExternalCommandRunner.Result::ok);
-                    })
-                    .out();
-
-            assertEquals(onlyBlock(PAGE, "text"), response);
-            assertOnlyOwnerReachesHelper(host);
+            assertEquals(order, web.host().sh(post));
+            assertEquals(order, laptop.host().sh("curl http://$1/orders/1", OrdersDeployment.SERVICE));
+            assertEquals(
+                    "403",
+                    laptop.host().sh(post + " -o /dev/null -w '%{http_code}' -H \"X-Forwarded-For: $1\"", web.v4()));
+            assertEquals(List.of("tea|web-1"), deployment.query("SELECT item, caller FROM orders"));
+            assertEquals(Optional.of("nobody"), replica.process().info().user());
+            assertEquals("", replica.host().sh("ss -Hltn"));
+            assertOnlyOwnerReachesUnixSockets(deployment, replica.host());
+            System.out.println(order);
         }
     }
 
-    private void assertOnlyOwnerReachesHelper(NamespaceTestHost host) {
-        String socket = host.sh("chmod 755 $1 && echo $1/netstack-*/socket", project.resolve("data"));
-        String connect = "socat -u /dev/null UNIX-CONNECT:" + socket;
-        assertEquals("", host.run(as("nobody", connect)).err());
-        assertTrue(host.run(as("postgres", connect)).err().contains("Permission denied"));
-    }
-
-    private void startPostgres(NodeDriver node) {
-        var result = node.host().run(as("postgres", """
-                PATH=$(ls -d /usr/lib/postgresql/*/bin | tail -n 1):$PATH
-                initdb --no-sync --no-locale postgres
-                echo 'host shop shop all scram-sha-256' >postgres/pg_hba.conf
-                echo 'CREATE DATABASE shop' | postgres --single -D postgres
-                postgres --single -D postgres shop <<SQL
-                CREATE USER shop PASSWORD '%s'
-                CREATE TABLE orders AS SELECT generate_series(1, 3)
-                GRANT SELECT ON orders TO shop
-                SQL
-                """.formatted(PASSWORD)));
-        assertTrue(result.ok(), result.err());
-        node.host()
-                .spawn(
-                        Map.of(),
-                        node.host().logFile().resolveSibling("postgres.log"),
-                        as(
-                                "postgres",
-                                "exec /usr/lib/postgresql/$(cat postgres/PG_VERSION)/bin/postgres -D postgres -k '' -h "
-                                        + node.v4()));
+    private static void assertOnlyOwnerReachesUnixSockets(OrdersDeployment deployment, NamespaceTestHost host) {
+        List<String> sockets = host.sh("ss -Hlx | awk '{print $5}'").lines().toList();
+        assertFalse(sockets.isEmpty());
+        for (String socket : sockets) {
+            String error = host.run(deployment.as("postgres", "socat -u /dev/null UNIX-CONNECT:" + socket))
+                    .err();
+            assertTrue(error.contains("Permission denied"), socket + ": " + error);
+        }
     }
 
     @Test
-    void testKitExamplePasses() throws IOException {
-        Files.writeString(project.resolve("Example.java"), """
+    void testKitExamplePasses(@TempDir Path project) throws IOException {
+        Path source = Files.writeString(project.resolve("Example.java"), """
                 import static org.junit.jupiter.api.Assertions.assertTrue;
                 import io.wgfabric.test.TestFabric;
                 class Example { public static void main(String[] args) throws Exception { %s } }
                 """.formatted(
                         codeBlocks(PAGE, "java").get(1)));
-        try (ClusterDriver cluster = ClusterDriver.of(1, 0).withRoutedNetwork().startEmpty()) {
-            var result = cluster.network()
-                    .add("laptop", NodeRole.PEER, 1)
-                    .run(as("nobody", "exec java -cp 'target/dependency/*' Example.java"));
-            assertTrue(result.ok(), result.err());
-        }
-    }
 
-    /** Returns a command that runs a script in the project as a user, with this test's Java and an empty /dev/net. */
-    private List<String> as(String user, String script) {
-        return ExternalCommandRunner.args(
-                List.of(
-                        "unshare",
-                        "--mount",
-                        "--ipc",
-                        "sh",
-                        "-ec",
-                        "for path in net shm; do mount -t tmpfs none /dev/$path; done; exec \"$@\"",
-                        "-"),
-                List.of("setpriv", "--reuid", user, "--regid", "nogroup", "--clear-groups", "--no-new-privs"),
-                List.of(
-                        "env",
-                        "-C",
-                        project.toString(),
-                        "LC_ALL=C",
-                        "PATH=" + System.getProperty("java.home") + "/bin:/usr/bin"),
-                List.of("sh", "-ec", script));
+        EmbeddingGuideTest.run(source.toString());
     }
 }
