@@ -292,7 +292,7 @@ public final class NodePresenceTracker {
         boolean canFailOver =
                 last(node).filter(last -> last.heartbeat().canFailOver()).isPresent();
         boolean isExcused = pauses.covers(deadline, now) || (!canFailOver && overloads.covers(deadline, now));
-        return !isExcused || !now.isBefore(since.plus(OverloadWindow.MAX_EXCUSED_SILENCE));
+        return !isExcused || !now.isBefore(since.plus(Timing.maxExcusedSilence(clusterSize)));
     }
 
     /** Returns whether a continuing overload may still explain why a node is silent, so that it must not be removed. */

@@ -8,8 +8,7 @@ import java.time.Instant;
  * Times are on this manager's clock. Thread-safe.
  */
 final class OverloadWindow {
-    /** Bounds how long a flood of connections can hide that a node has failed. */
-    static final Duration MAX_EXCUSED_SILENCE = Duration.ofMinutes(5);
+
 
     /** The same bound for the removal of an ephemeral node, which cannot be undone. */
     static final Duration MAX_SILENCE_BEFORE_REMOVAL = Duration.ofHours(1);

@@ -1,5 +1,7 @@
 package io.wgfabric.core.internal.presence;
 
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -330,10 +332,12 @@ class NodePresenceTrackerTest {
         assertFalse(presence.mayBeShed(NODE));
     }
 
-    @Test
-    void endlessOverloadHidesAFailureOnlyForAWhile() {
+    @ParameterizedTest
+@CsvSource({"1, 300", "10000, 800"})
+void endlessOverloadHidesAFailureOnlyForAWhile(int clusterSize, int seconds) {
+presence.setClusterSize(clusterSize);
         presence.recordHeartbeat(NODE, heartbeat(1));
-        for (int second = 0; second < OverloadWindow.MAX_EXCUSED_SILENCE.toSeconds(); second++) {
+        for (int second = 0; second < seconds; second++) {
             assertFalse(presence.isOffline(NODE));
             presence.recordOverload(/* shedding= */ true);
             now = now.plusSeconds(1);
