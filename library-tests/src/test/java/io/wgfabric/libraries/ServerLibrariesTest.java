@@ -242,6 +242,7 @@ final class ServerLibrariesTest {
         Path pidFile = directory.resolve("nginx.pid");
         Path configuration = Files.writeString(directory.resolve("nginx.conf"), """
                 daemon off;
+                user nobody nogroup;
                 master_process off;
                 pid %s;
                 events {}
