@@ -3,7 +3,6 @@ open module io.wgfabric.core {
     requires transitive io.wgfabric.api;
     requires transitive tools.jackson.databind;
     requires io.wgfabric.protocol;
-    requires org.bouncycastle.pkix;
     requires org.bouncycastle.provider;
     requires org.pcollections;
     requires static com.fasterxml.jackson.databind;

@@ -8,7 +8,6 @@ open module io.wgfabric.protocol {
     requires io.netty.transport.unix.common;
     requires java.net.http;
     requires jdk.net;
-    requires org.bouncycastle.pkix;
     requires org.bouncycastle.provider;
     requires org.jose4j;
     requires tools.jackson.databind;

@@ -1,5 +1,7 @@
 package io.wgfabric.protocol.internal.crypto;
 
+import org.bouncycastle.asn1.ASN1Primitive;
+import org.bouncycastle.asn1.pkcs.CertificationRequest;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import java.io.IOException;
@@ -33,12 +35,7 @@ import org.bouncycastle.asn1.x509.GeneralNamesBuilder;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.asn1.x509.KeyUsage;
 import org.bouncycastle.asn1.x509.Time;
-import org.bouncycastle.asn1.x509.Validity;
-import org.bouncycastle.cert.CertIOException;
-import org.bouncycastle.cert.X509v3CertificateBuilder;
-import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
-import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
-import org.bouncycastle.pkcs.PKCS10CertificationRequest;
+import io.wgfabric.protocol.internal.crypto.CertificateBuilder.Validity;
 import org.jspecify.annotations.Nullable;
 
 /** The cluster's certificate authority: a single-level ECDSA P-256 CA. Thread-safe. */
@@ -80,7 +77,7 @@ public final class CertificateAuthority {
     public static CertificateAuthority create(ClusterId cluster, KeyPair keyPair, Instant now) {
         X500Name name = new X500Name("CN=fabric CA,O=" + cluster);
         X509Certificate selfSigned = buildCaCertificate(
-                name, keyPair.getPublic(), Date.from(now.plus(CA_LIFETIME)), keyPair.getPrivate(), null, now);
+                name, keyPair.getPublic(), now.plus(CA_LIFETIME), keyPair.getPrivate(), null, now);
         return new CertificateAuthority(selfSigned, keyPair.getPrivate());
     }
 
@@ -92,50 +89,28 @@ public final class CertificateAuthority {
     public X509Certificate crossCertify(PublicKey next, Instant now) {
         X500Name name =
                 X500Name.getInstance(certificate.getSubjectX500Principal().getEncoded());
-        return buildCaCertificate(name, next, certificate.getNotAfter(), key, certificate.getPublicKey(), now);
+        return buildCaCertificate(name, next, certificate.getNotAfter().toInstant(), key, certificate.getPublicKey(), now);
     }
 
     /** Builds and signs a CA certificate, which is self-signed if {@code issuer} is null. */
     private static X509Certificate buildCaCertificate(
             X500Name name,
             PublicKey subject,
-            Date notAfter,
+            Instant notAfter,
             PrivateKey signer,
             @Nullable PublicKey issuer,
             Instant now) {
-        X509v3CertificateBuilder builder = new JcaX509v3CertificateBuilder(
-                name, randomSerial(), Date.from(now.minus(CLOCK_SKEW)), notAfter, name, subject);
-        try {
+        CertificateBuilder builder = new CertificateBuilder(
+                name, randomSerial(), new Validity(now.minus(CLOCK_SKEW), notAfter), name, subject);
             // Go counts the next CA's cross-certificate against the path length, although it is self-issued.
             builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(issuer == null ? 1 : 0));
             builder.addExtension(
                     Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.digitalSignature));
-            addKeyIdentifiers(builder, subject, issuer);
-        } catch (CertIOException e) {
-            throw new CryptoException("cannot create the CA certificate", e);
-        }
+            builder.addKeyIdentifiers(subject, issuer);
         return sign(builder, signer);
     }
 
-    /**
-     * Adds the key identifier extensions to a certificate. Strict verifiers need them to find the issuer (RFC 5280
-     * sections 4.2.1.1, 4.2.1.2).
-     */
-    private static void addKeyIdentifiers(
-            X509v3CertificateBuilder builder, PublicKey subject, @Nullable PublicKey issuer) throws CertIOException {
-        try {
-            JcaX509ExtensionUtils identifiers = new JcaX509ExtensionUtils();
-            builder.addExtension(
-                    Extension.subjectKeyIdentifier, false, identifiers.createSubjectKeyIdentifier(subject));
-            if (issuer != null) {
-                builder.addExtension(
-                        Extension.authorityKeyIdentifier, false, identifiers.createAuthorityKeyIdentifier(issuer));
-            }
-        } catch (NoSuchAlgorithmException e) {
-            throw new CryptoException(
-                    "this Java runtime does not support SHA-1, which certificate key identifiers require", e);
-        }
-    }
+
 
     public X509Certificate certificate() {
         return certificate;
@@ -166,15 +141,11 @@ public final class CertificateAuthority {
         GeneralNamesBuilder names = new GeneralNamesBuilder()
                 .addName(new GeneralName(GeneralName.uniformResourceIdentifier, identity.uri()));
         hosts.forEach(host -> names.addName(host.toGeneralName()));
-        X509v3CertificateBuilder builder = leafBuilder(identity.node().text(), identity.cluster(), subject, validity);
-        try {
+        CertificateBuilder builder = leafBuilder(identity.node().text(), identity.cluster(), subject, validity);
             builder.addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(new KeyPurposeId[] {
                 KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth
             }));
             builder.addExtension(Extension.subjectAlternativeName, false, names.build());
-        } catch (CertIOException e) {
-            throw new CryptoException("cannot create the node certificate", e);
-        }
         return signEncoded(builder, key);
     }
 
@@ -183,13 +154,9 @@ public final class CertificateAuthority {
      * key.
      */
     public X509Certificate issueNetmapSigner(ClusterId cluster, int generation, PublicKey subject, Instant now) {
-        X509v3CertificateBuilder builder = leafBuilder(NETMAP_SIGNER, cluster, subject, validity(now, CA_LIFETIME));
-        try {
+        CertificateBuilder builder = leafBuilder(NETMAP_SIGNER, cluster, subject, validity(now, CA_LIFETIME));
             var uri = new GeneralName(GeneralName.uniformResourceIdentifier, netmapSignerUri(cluster, generation));
             builder.addExtension(Extension.subjectAlternativeName, false, new GeneralNames(uri));
-        } catch (CertIOException e) {
-            throw new CryptoException("cannot create the netmap signer certificate", e);
-        }
         return sign(builder, key);
     }
 
@@ -237,28 +204,23 @@ public final class CertificateAuthority {
                 || cached.second() != now.getEpochSecond()
                 || !cached.lifetime().equals(lifetime)) {
             Validity validity =
-                    new Validity(new Time(Date.from(now.minus(CLOCK_SKEW))), new Time(Date.from(now.plus(lifetime))));
+                    new Validity(now.minus(CLOCK_SKEW), now.plus(lifetime));
             cached = new CachedValidity(now.getEpochSecond(), lifetime, validity);
             lastValidity = cached;
         }
         return cached.validity();
     }
 
-    private X509v3CertificateBuilder leafBuilder(String name, ClusterId cluster, PublicKey subject, Validity validity) {
-        X509v3CertificateBuilder builder = new JcaX509v3CertificateBuilder(
+    private CertificateBuilder leafBuilder(String name, ClusterId cluster, PublicKey subject, Validity validity) {
+        CertificateBuilder builder = new CertificateBuilder(
                 X500Name.getInstance(certificate.getSubjectX500Principal().getEncoded()),
                 randomSerial(),
-                validity.getNotBefore(),
-                validity.getNotAfter(),
+                validity,
                 new X500Name("CN=" + name + ",O=" + cluster),
                 subject);
-        try {
             builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(false));
             builder.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature));
-            addKeyIdentifiers(builder, subject, certificate.getPublicKey());
-        } catch (CertIOException e) {
-            throw new CryptoException("cannot create the certificate", e);
-        }
+            builder.addKeyIdentifiers(subject, certificate.getPublicKey());
         return builder;
     }
 
@@ -268,8 +230,8 @@ public final class CertificateAuthority {
             throw new CryptoException("CSR must be at most " + Certificates.MAX_BYTES + " bytes");
         }
         try {
-            PKCS10CertificationRequest parsed = new PKCS10CertificationRequest(csr.toArray());
-            var spec = new X509EncodedKeySpec(parsed.getSubjectPublicKeyInfo().getEncoded());
+            var parsed = CertificationRequest.getInstance(ASN1Primitive.fromByteArray(csr.toArray()));
+            var spec = new X509EncodedKeySpec(parsed.getCertificationRequestInfo().getSubjectPublicKeyInfo().getEncoded());
             PublicKey subject = KeyFactory.getInstance("EC").generatePublic(spec);
             boolean p256 = subject instanceof ECPublicKey ec
                     && ec.getParams().getCurve().getField().getFieldSize() == 256;
@@ -285,24 +247,23 @@ public final class CertificateAuthority {
         }
     }
 
-    /** Verifies a CSR's signature (RFC 2986 section 4.2). BouncyCastle's verifier would compute it twice. */
-    private static boolean isSignedBy(PKCS10CertificationRequest csr, PublicKey key)
+    /** Verifies a CSR's signature (RFC 2986 section 4.2). */
+    private static boolean isSignedBy(CertificationRequest csr, PublicKey key)
             throws GeneralSecurityException, IOException {
         Signature signature = SignatureProviderSelector.ecdsa();
         signature.initVerify(key);
-        signature.update(csr.toASN1Structure().getCertificationRequestInfo().getEncoded(ASN1Encoding.DER));
-        return csr.getSignatureAlgorithm().getAlgorithm().equals(EcdsaSigner.ALGORITHM.getAlgorithm())
-                && signature.verify(csr.getSignature());
+        signature.update(csr.getCertificationRequestInfo().getEncoded(ASN1Encoding.DER));
+        return csr.getSignatureAlgorithm().getAlgorithm().equals(Certificates.SIGNATURE_ALGORITHM.getAlgorithm())
+                && signature.verify(csr.getSignature().getOctets());
     }
 
-    private static X509Certificate sign(X509v3CertificateBuilder builder, PrivateKey key) {
+    private static X509Certificate sign(CertificateBuilder builder, PrivateKey key) {
         return Certificates.decode(signEncoded(builder, key));
     }
 
-    private static Bytes signEncoded(X509v3CertificateBuilder builder, PrivateKey key) {
+    private static Bytes signEncoded(CertificateBuilder builder, PrivateKey key) {
         try {
-            return Bytes.of(builder.build(new EcdsaSigner(SignatureProviderSelector.ecdsa(), key))
-                    .getEncoded());
+            return builder.sign(SignatureProviderSelector.ecdsa(), key);
         } catch (GeneralSecurityException | IOException e) {
             throw new CryptoException("cannot sign the certificate", e);
         }

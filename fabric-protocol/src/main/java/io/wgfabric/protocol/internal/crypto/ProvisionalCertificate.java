@@ -14,7 +14,6 @@ import java.util.Date;
 import java.util.Optional;
 import javax.net.ssl.X509ExtendedKeyManager;
 import org.bouncycastle.asn1.x500.X500Name;
-import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,13 +30,9 @@ public final class ProvisionalCertificate {
     /** Returns a key manager that presents a self-signed certificate. */
     public static X509ExtendedKeyManager keyManager(KeyPair keys) {
         var name = new X500Name("CN=joining node");
-        var time = Date.from(Instant.EPOCH);
-        try {
-            var signer = new EcdsaSigner(Signature.getInstance(SignatureProviderSelector.ECDSA), keys.getPrivate());
-            byte[] encoded = new JcaX509v3CertificateBuilder(name, BigInteger.ONE, time, time, name, keys.getPublic())
-                    .build(signer)
-                    .getEncoded();
-            return new ReloadableKeyManager(keys.getPrivate(), Certificates.decode(Bytes.of(encoded)));
+        var validity = new CertificateBuilder.Validity(Instant.EPOCH, Instant.EPOCH);
+try { Bytes encoded = new CertificateBuilder(name, BigInteger.ONE, validity, name, keys.getPublic()).sign(Signature.getInstance(SignatureProviderSelector.ECDSA), keys.getPrivate());
+return new ReloadableKeyManager(keys.getPrivate(), Certificates.decode(encoded));
         } catch (GeneralSecurityException | IOException e) {
             throw new CryptoException("cannot create the certificate for the join request", e);
         }

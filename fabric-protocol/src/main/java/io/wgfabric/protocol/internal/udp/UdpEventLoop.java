@@ -1,5 +1,8 @@
 package io.wgfabric.protocol.internal.udp;
 
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.epoll.EpollEventLoopGroup;
+import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.channel.EventLoop;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.epoll.Epoll;
@@ -30,17 +33,16 @@ public final class UdpEventLoop implements Executor, AutoCloseable {
     private static final long CLOSE_TIMEOUT_SECONDS = 2;
 
     private final boolean isNative = Epoll.isAvailable();
-    private final MultiThreadIoEventLoopGroup group;
+    private final EventLoopGroup group;
     private final EventLoop loop;
 
     /** When the scheduling delay was last sampled. Confined to the loop. */
     private long sampledAt = nowMillis();
 
+    @SuppressWarnings("deprecation") // Netty 4.1, which an application may choose, has only these groups.
     public UdpEventLoop(String threadName) {
-        group = new MultiThreadIoEventLoopGroup(
-                1,
-                new DefaultThreadFactory(threadName, true, Thread.NORM_PRIORITY),
-                isNative ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
+var threads = new DefaultThreadFactory(threadName, true, Thread.NORM_PRIORITY);
+group = isNative ? new EpollEventLoopGroup(1, threads) : new NioEventLoopGroup(1, threads);
         loop = group.next();
     }
 

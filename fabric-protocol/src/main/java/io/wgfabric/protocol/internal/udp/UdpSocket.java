@@ -13,7 +13,7 @@ import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.epoll.EpollChannelOption;
 import io.netty.channel.epoll.EpollDatagramChannel;
 import io.netty.channel.socket.DatagramPacket;
-import io.netty.channel.socket.SocketProtocolFamily;
+import io.netty.channel.socket.InternetProtocolFamily;
 import io.netty.channel.socket.nio.NioChannelOption;
 import io.netty.channel.socket.nio.NioDatagramChannel;
 import io.netty.channel.unix.IntegerUnixChannelOption;
@@ -163,9 +163,10 @@ public final class UdpSocket implements AutoCloseable {
         return socket;
     }
 
+    @SuppressWarnings("deprecation") // Netty 4.1 has no SocketProtocolFamily.
     private static Channel open(UdpEventLoop loop, InetAddress address) throws IOException {
         boolean onlyV4 = address instanceof Inet4Address && !address.isAnyLocalAddress();
-        SocketProtocolFamily family = onlyV4 ? SocketProtocolFamily.INET : null;
+        InternetProtocolFamily family = onlyV4 ? InternetProtocolFamily.IPv4 : null;
         try {
             return loop.isNative() ? new EpollDatagramChannel(family) : new NioDatagramChannel(family);
         } catch (ChannelException e) {
