@@ -82,6 +82,11 @@
     <!-- The exact Go version, which Go downloads if necessary; empty means the installed one. -->
     <netstack.toolchain/>
 
+    <!-- Only .ci/compatibility uses these. It tests spring-boot.version too. -->
+    <compatibility.jnats.version>2.26.4</compatibility.jnats.version>
+    <compatibility.quarkus.version>3.33.2</compatibility.quarkus.version>
+    <compatibility.spring-boot.versions>3.5.16 4.0.10</compatibility.spring-boot.versions>
+
     <accp.version>2.5.0</accp.version>
     <android-wireguard.version>1.0.20260102</android-wireguard.version>
     <archunit.version>1.5.0</archunit.version>
@@ -100,8 +105,9 @@
     <infinispan.version>16.3.1</infinispan.version>
     <!-- Only javac reads these annotations, so their version need not match. -->
     <infinispan-annotations.version>16.0.15</infinispan-annotations.version>
-    <jackson.version>3.2.4</jackson.version>
-    <jackson2.version>2.22.4</jackson2.version>
+    <!-- Later lines need newer annotations than Spring Boot 3.5 and Quarkus 3.33 allow. -->
+    <jackson.version>3.1.9</jackson.version>
+    <jackson2.version>2.21.9</jackson2.version>
     <javalin.version>7.2.3</javalin.version>
     <jazzer.version>0.30.0</jazzer.version>
     <!-- Must be a patch release of the Jetty version that Javalin uses. -->
@@ -532,6 +538,9 @@
                     <exclude>com.fasterxml.jackson.core:jackson-databind:*:*:compile</exclude>
                     <exclude>commons-logging:commons-logging</exclude>
                     <exclude>log4j:*</exclude>
+                    <!-- See docs/development/decisions/039-dependency-versions.md. -->
+                    <exclude>org.bouncycastle:bcpkix-jdk18on:*:*:compile</exclude>
+                    <exclude>tools.jackson.dataformat:*:*:*:compile</exclude>
                   </excludes>
                 </bannedDependencies>
               </rules>

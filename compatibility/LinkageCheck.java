@@ -119,10 +119,13 @@ public final class LinkageCheck {
 
     /** Skips the JDK, whose method handles accept any descriptor, and whose newer methods libraries test for. */
     private void checkMember(String source, String owner, String member) {
-        List<Optional<ClassFile>> types =
-                member.startsWith("<init>") ? List.of(load(owner)) : hierarchy(owner).toList();
+        List<Optional<ClassFile>> types = member.startsWith("<init>")
+                ? List.of(load(owner))
+                : hierarchy(owner).toList();
         if (!owner.matches("(javax?|sun)/.*")
-                && types.stream().allMatch(type -> type.isPresent() && !type.get().members().containsKey(member))) {
+                && types.stream()
+                        .allMatch(type ->
+                                type.isPresent() && !type.get().members().containsKey(member))) {
             problems.add(source + " needs " + owner + "." + member);
         }
     }
@@ -132,7 +135,8 @@ public final class LinkageCheck {
         hierarchy(name)
                 .flatMap(Optional::stream)
                 .flatMap(type -> type.members().entrySet().stream())
-                .forEach(member -> isMissing.merge(member.getKey(), isAbstract(member.getValue()), Boolean::logicalAnd));
+                .forEach(
+                        member -> isMissing.merge(member.getKey(), isAbstract(member.getValue()), Boolean::logicalAnd));
         isMissing.keySet().stream()
                 .filter(isMissing::get)
                 .forEach(method -> problems.add(name + " does not implement " + method));
@@ -146,7 +150,8 @@ public final class LinkageCheck {
     private Stream<Optional<ClassFile>> hierarchy(String name) {
         Stream<String> parents = load(name).stream()
                 .map(ClassFile::reader)
-                .flatMap(type -> Stream.concat(Stream.ofNullable(type.getSuperName()), Stream.of(type.getInterfaces())));
+                .flatMap(
+                        type -> Stream.concat(Stream.ofNullable(type.getSuperName()), Stream.of(type.getInterfaces())));
         return Stream.concat(Stream.of(load(name)), parents.flatMap(this::hierarchy));
     }
 

@@ -1,19 +1,9 @@
 package io.wgfabric.core.internal.crypto;
 
 import io.wgfabric.protocol.internal.crypto.Certificates;
-import java.security.cert.CertificateFactory;
-import org.bouncycastle.asn1.ASN1Primitive;
-import io.wgfabric.protocol.internal.crypto.KeyPairs;
-import org.bouncycastle.asn1.x509.AlgorithmIdentifier;
-import java.io.ByteArrayInputStream;
-import org.bouncycastle.asn1.x9.X9ObjectIdentifiers;
-import org.bouncycastle.util.io.pem.PemObject;
-import org.bouncycastle.util.io.pem.PemReader;
-import org.bouncycastle.util.io.pem.PemWriter;
-import org.bouncycastle.asn1.DERNull;
-import org.bouncycastle.asn1.sec.ECPrivateKey;
-import org.bouncycastle.asn1.pkcs.PKCSObjectIdentifiers;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
+import io.wgfabric.protocol.internal.crypto.KeyPairs;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
@@ -21,15 +11,25 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
+import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
+import org.bouncycastle.asn1.ASN1Primitive;
+import org.bouncycastle.asn1.DERNull;
+import org.bouncycastle.asn1.pkcs.PKCSObjectIdentifiers;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
+import org.bouncycastle.asn1.sec.ECPrivateKey;
+import org.bouncycastle.asn1.x509.AlgorithmIdentifier;
+import org.bouncycastle.asn1.x9.X9ObjectIdentifiers;
+import org.bouncycastle.util.io.pem.PemObject;
+import org.bouncycastle.util.io.pem.PemReader;
+import org.bouncycastle.util.io.pem.PemWriter;
 
 /** Reads and writes certificates and private keys in the PEM format (RFC 7468). Errors never quote a file's content. */
 public final class PemFiles {
     private static final int MAX_BYTES = 1 << 20;
-private static final String CERTIFICATE = "CERTIFICATE";
+    private static final String CERTIFICATE = "CERTIFICATE";
 
     private PemFiles() {}
 
@@ -37,7 +37,8 @@ private static final String CERTIFICATE = "CERTIFICATE";
         StringWriter text = new StringWriter();
         try (var writer = new PemWriter(text)) {
             for (X509Certificate certificate : certificates) {
-                writer.writeObject(new PemObject(CERTIFICATE, Certificates.encode(certificate).toArray()));
+                writer.writeObject(new PemObject(
+                        CERTIFICATE, Certificates.encode(certificate).toArray()));
             }
         } catch (IOException e) {
             throw new CryptoException("cannot encode the certificate", e);
@@ -52,9 +53,12 @@ private static final String CERTIFICATE = "CERTIFICATE";
      */
     public static List<X509Certificate> readCertificates(Path file) throws IOException {
         List<X509Certificate> certificates = new ArrayList<>();
-        for (PemObject entry : read(file)) { if (entry.getType().equals(CERTIFICATE)) { try {
-certificates.add((X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(entry.getContent())));
-} catch (GeneralSecurityException | RuntimeException e) {
+        for (PemObject entry : read(file)) {
+            if (entry.getType().equals(CERTIFICATE)) {
+                try {
+                    certificates.add((X509Certificate) CertificateFactory.getInstance("X.509")
+                            .generateCertificate(new ByteArrayInputStream(entry.getContent())));
+                } catch (GeneralSecurityException | RuntimeException e) {
                     throw new IOException(file + " contains a malformed certificate", e);
                 }
             }
@@ -72,25 +76,35 @@ certificates.add((X509Certificate) CertificateFactory.getInstance("X.509").gener
      */
     public static PrivateKey readPrivateKey(Path file) throws IOException {
         for (PemObject entry : read(file)) {
-// The older formats have headers only if they are encrypted.
-if (entry.getType().matches("(RSA |EC )?PRIVATE KEY") && entry.getHeaders().isEmpty()) {
-try { PrivateKeyInfo key = toPkcs8(entry);
-return KeyPairs.decodePrivate(key.getPrivateKeyAlgorithm().getAlgorithm().getId(), key.getEncoded());
-} catch (IOException | RuntimeException e) { throw new IOException(file + " contains a malformed or unsupported private key", e); } }
+            // The older formats have headers only if they are encrypted.
+            if (entry.getType().matches("(RSA |EC )?PRIVATE KEY")
+                    && entry.getHeaders().isEmpty()) {
+                try {
+                    PrivateKeyInfo key = toPkcs8(entry);
+                    return KeyPairs.decodePrivate(
+                            key.getPrivateKeyAlgorithm().getAlgorithm().getId(), key.getEncoded());
+                } catch (IOException | RuntimeException e) {
+                    throw new IOException(file + " contains a malformed or unsupported private key", e);
+                }
+            }
         }
         throw new IOException(file + " contains no unencrypted PEM private key; convert it with 'openssl pkey'");
     }
 
     private static PrivateKeyInfo toPkcs8(PemObject entry) throws IOException {
-ASN1Primitive key = ASN1Primitive.fromByteArray(entry.getContent());
-return switch (entry.getType()) {
-case "RSA PRIVATE KEY" -> new PrivateKeyInfo(new AlgorithmIdentifier(PKCSObjectIdentifiers.rsaEncryption, DERNull.INSTANCE), key);
-case "EC PRIVATE KEY" -> { var curve = ECPrivateKey.getInstance(key).getParametersObject();
-yield new PrivateKeyInfo(new AlgorithmIdentifier(X9ObjectIdentifiers.id_ecPublicKey, curve), key); }
-default -> PrivateKeyInfo.getInstance(key);
-}; }
+        ASN1Primitive key = ASN1Primitive.fromByteArray(entry.getContent());
+        return switch (entry.getType()) {
+            case "RSA PRIVATE KEY" ->
+                new PrivateKeyInfo(new AlgorithmIdentifier(PKCSObjectIdentifiers.rsaEncryption, DERNull.INSTANCE), key);
+            case "EC PRIVATE KEY" -> {
+                var curve = ECPrivateKey.getInstance(key).getParametersObject();
+                yield new PrivateKeyInfo(new AlgorithmIdentifier(X9ObjectIdentifiers.id_ecPublicKey, curve), key);
+            }
+            default -> PrivateKeyInfo.getInstance(key);
+        };
+    }
 
-private static List<PemObject> read(Path file) throws IOException {
+    private static List<PemObject> read(Path file) throws IOException {
         if (!Files.isRegularFile(file) || !Files.isReadable(file)) {
             throw new IOException("cannot read " + file + "; check its path and permissions");
         }

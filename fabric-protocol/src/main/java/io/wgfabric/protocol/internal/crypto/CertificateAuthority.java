@@ -1,15 +1,13 @@
 package io.wgfabric.protocol.internal.crypto;
 
-import org.bouncycastle.asn1.ASN1Primitive;
-import org.bouncycastle.asn1.pkcs.CertificationRequest;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.protocol.internal.crypto.CertificateBuilder.Validity;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.KeyPair;
-import java.security.NoSuchAlgorithmException;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.SecureRandom;
@@ -19,12 +17,13 @@ import java.security.interfaces.ECPublicKey;
 import java.security.spec.X509EncodedKeySpec;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Date;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import org.bouncycastle.asn1.ASN1Encoding;
+import org.bouncycastle.asn1.ASN1Primitive;
+import org.bouncycastle.asn1.pkcs.CertificationRequest;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x509.BasicConstraints;
 import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
@@ -35,7 +34,6 @@ import org.bouncycastle.asn1.x509.GeneralNamesBuilder;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.asn1.x509.KeyUsage;
 import org.bouncycastle.asn1.x509.Time;
-import io.wgfabric.protocol.internal.crypto.CertificateBuilder.Validity;
 import org.jspecify.annotations.Nullable;
 
 /** The cluster's certificate authority: a single-level ECDSA P-256 CA. Thread-safe. */
@@ -76,8 +74,8 @@ public final class CertificateAuthority {
     /** Creates the self-signed CA of a new cluster. */
     public static CertificateAuthority create(ClusterId cluster, KeyPair keyPair, Instant now) {
         X500Name name = new X500Name("CN=fabric CA,O=" + cluster);
-        X509Certificate selfSigned = buildCaCertificate(
-                name, keyPair.getPublic(), now.plus(CA_LIFETIME), keyPair.getPrivate(), null, now);
+        X509Certificate selfSigned =
+                buildCaCertificate(name, keyPair.getPublic(), now.plus(CA_LIFETIME), keyPair.getPrivate(), null, now);
         return new CertificateAuthority(selfSigned, keyPair.getPrivate());
     }
 
@@ -89,7 +87,8 @@ public final class CertificateAuthority {
     public X509Certificate crossCertify(PublicKey next, Instant now) {
         X500Name name =
                 X500Name.getInstance(certificate.getSubjectX500Principal().getEncoded());
-        return buildCaCertificate(name, next, certificate.getNotAfter().toInstant(), key, certificate.getPublicKey(), now);
+        return buildCaCertificate(
+                name, next, certificate.getNotAfter().toInstant(), key, certificate.getPublicKey(), now);
     }
 
     /** Builds and signs a CA certificate, which is self-signed if {@code issuer} is null. */
@@ -102,15 +101,12 @@ public final class CertificateAuthority {
             Instant now) {
         CertificateBuilder builder = new CertificateBuilder(
                 name, randomSerial(), new Validity(now.minus(CLOCK_SKEW), notAfter), name, subject);
-            // Go counts the next CA's cross-certificate against the path length, although it is self-issued.
-            builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(issuer == null ? 1 : 0));
-            builder.addExtension(
-                    Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.digitalSignature));
-            builder.addKeyIdentifiers(subject, issuer);
+        // Go counts the next CA's cross-certificate against the path length, although it is self-issued.
+        builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(issuer == null ? 1 : 0));
+        builder.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.digitalSignature));
+        builder.addKeyIdentifiers(subject, issuer);
         return sign(builder, signer);
     }
-
-
 
     public X509Certificate certificate() {
         return certificate;
@@ -142,10 +138,10 @@ public final class CertificateAuthority {
                 .addName(new GeneralName(GeneralName.uniformResourceIdentifier, identity.uri()));
         hosts.forEach(host -> names.addName(host.toGeneralName()));
         CertificateBuilder builder = leafBuilder(identity.node().text(), identity.cluster(), subject, validity);
-            builder.addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(new KeyPurposeId[] {
-                KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth
-            }));
-            builder.addExtension(Extension.subjectAlternativeName, false, names.build());
+        builder.addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(new KeyPurposeId[] {
+            KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth
+        }));
+        builder.addExtension(Extension.subjectAlternativeName, false, names.build());
         return signEncoded(builder, key);
     }
 
@@ -155,8 +151,8 @@ public final class CertificateAuthority {
      */
     public X509Certificate issueNetmapSigner(ClusterId cluster, int generation, PublicKey subject, Instant now) {
         CertificateBuilder builder = leafBuilder(NETMAP_SIGNER, cluster, subject, validity(now, CA_LIFETIME));
-            var uri = new GeneralName(GeneralName.uniformResourceIdentifier, netmapSignerUri(cluster, generation));
-            builder.addExtension(Extension.subjectAlternativeName, false, new GeneralNames(uri));
+        var uri = new GeneralName(GeneralName.uniformResourceIdentifier, netmapSignerUri(cluster, generation));
+        builder.addExtension(Extension.subjectAlternativeName, false, new GeneralNames(uri));
         return sign(builder, key);
     }
 
@@ -203,8 +199,7 @@ public final class CertificateAuthority {
         if (cached == null
                 || cached.second() != now.getEpochSecond()
                 || !cached.lifetime().equals(lifetime)) {
-            Validity validity =
-                    new Validity(now.minus(CLOCK_SKEW), now.plus(lifetime));
+            Validity validity = new Validity(now.minus(CLOCK_SKEW), now.plus(lifetime));
             cached = new CachedValidity(now.getEpochSecond(), lifetime, validity);
             lastValidity = cached;
         }
@@ -218,9 +213,9 @@ public final class CertificateAuthority {
                 validity,
                 new X500Name("CN=" + name + ",O=" + cluster),
                 subject);
-            builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(false));
-            builder.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature));
-            builder.addKeyIdentifiers(subject, certificate.getPublicKey());
+        builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(false));
+        builder.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature));
+        builder.addKeyIdentifiers(subject, certificate.getPublicKey());
         return builder;
     }
 
@@ -231,7 +226,9 @@ public final class CertificateAuthority {
         }
         try {
             var parsed = CertificationRequest.getInstance(ASN1Primitive.fromByteArray(csr.toArray()));
-            var spec = new X509EncodedKeySpec(parsed.getCertificationRequestInfo().getSubjectPublicKeyInfo().getEncoded());
+            var spec = new X509EncodedKeySpec(parsed.getCertificationRequestInfo()
+                    .getSubjectPublicKeyInfo()
+                    .getEncoded());
             PublicKey subject = KeyFactory.getInstance("EC").generatePublic(spec);
             boolean p256 = subject instanceof ECPublicKey ec
                     && ec.getParams().getCurve().getField().getFieldSize() == 256;

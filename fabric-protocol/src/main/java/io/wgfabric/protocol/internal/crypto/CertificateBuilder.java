@@ -1,28 +1,29 @@
 package io.wgfabric.protocol.internal.crypto;
 
 import io.wgfabric.api.common.Bytes;
-import java.security.NoSuchAlgorithmException;
-import java.security.GeneralSecurityException;
-import java.time.Instant;
 import java.io.IOException;
-import java.security.MessageDigest;
-import java.util.Date;
-import org.jspecify.annotations.Nullable;
-import org.bouncycastle.asn1.x500.X500Name;
 import java.math.BigInteger;
-import org.bouncycastle.asn1.ASN1Integer;
-import org.bouncycastle.asn1.ASN1Encodable;
-import org.bouncycastle.asn1.ASN1ObjectIdentifier;
-import org.bouncycastle.asn1.x509.V3TBSCertificateGenerator;
-import org.bouncycastle.asn1.x509.ExtensionsGenerator;
-import org.bouncycastle.asn1.x509.Time;
-import org.bouncycastle.asn1.x509.Extension;
-import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
-import org.bouncycastle.asn1.x509.SubjectKeyIdentifier;
-import org.bouncycastle.asn1.x509.AuthorityKeyIdentifier;
-import java.security.PublicKey;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.security.PrivateKey;
+import java.security.PublicKey;
 import java.security.Signature;
+import java.time.Instant;
+import java.util.Date;
+import org.bouncycastle.asn1.ASN1Encodable;
+import org.bouncycastle.asn1.ASN1Integer;
+import org.bouncycastle.asn1.ASN1ObjectIdentifier;
+import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x509.AuthorityKeyIdentifier;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.ExtensionsGenerator;
+import org.bouncycastle.asn1.x509.SubjectKeyIdentifier;
+import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
+import org.bouncycastle.asn1.x509.Time;
+import org.bouncycastle.asn1.x509.V3TBSCertificateGenerator;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Assembles one X.509 certificate (RFC 5280 section 4.1). BouncyCastle's builder is in {@code bcpkix}, which fails if
  * the application brings another version or edition of {@code bcprov}.
@@ -66,7 +67,8 @@ final class CertificateBuilder {
     private static byte[] identifier(PublicKey key) {
         var info = SubjectPublicKeyInfo.getInstance(key.getEncoded());
         try {
-            return MessageDigest.getInstance("SHA-1").digest(info.getPublicKeyData().getBytes());
+            return MessageDigest.getInstance("SHA-1")
+                    .digest(info.getPublicKeyData().getBytes());
         } catch (NoSuchAlgorithmException e) {
             throw new CryptoException(
                     "this Java runtime does not support SHA-1, which certificate key identifiers require", e);

@@ -1,21 +1,11 @@
 package io.wgfabric.protocol.internal.crypto;
 
-import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
-import org.bouncycastle.asn1.ASN1Encoding;
-import org.bouncycastle.asn1.ASN1Encodable;
-import java.security.PrivateKey;
-import org.bouncycastle.asn1.ASN1Object;
-import org.bouncycastle.asn1.DERBitString;
-import org.bouncycastle.asn1.DERSequence;
-import org.bouncycastle.asn1.DERSet;
-import org.bouncycastle.asn1.pkcs.CertificationRequestInfo;
-import org.bouncycastle.asn1.x9.X9ObjectIdentifiers;
-import org.bouncycastle.asn1.x509.AlgorithmIdentifier;
 import io.wgfabric.api.common.Bytes;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
+import java.security.PrivateKey;
 import java.security.Signature;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
@@ -23,8 +13,18 @@ import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.Collection;
 import java.util.List;
+import org.bouncycastle.asn1.ASN1Encodable;
+import org.bouncycastle.asn1.ASN1Encoding;
+import org.bouncycastle.asn1.ASN1Object;
+import org.bouncycastle.asn1.DERBitString;
+import org.bouncycastle.asn1.DERSequence;
+import org.bouncycastle.asn1.DERSet;
+import org.bouncycastle.asn1.pkcs.CertificationRequestInfo;
 import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x509.AlgorithmIdentifier;
 import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
+import org.bouncycastle.asn1.x9.X9ObjectIdentifiers;
 
 /** Utilities for encoding and decoding X.509 certificates and creating CSRs. */
 public final class Certificates {
@@ -32,7 +32,8 @@ public final class Certificates {
     public static final int MAX_BYTES = 8192;
 
     /** ECDSA with SHA-256 (RFC 5758 section 3.2). */
-    static final AlgorithmIdentifier SIGNATURE_ALGORITHM = new AlgorithmIdentifier(X9ObjectIdentifiers.ecdsa_with_SHA256);
+    static final AlgorithmIdentifier SIGNATURE_ALGORITHM =
+            new AlgorithmIdentifier(X9ObjectIdentifiers.ecdsa_with_SHA256);
 
     private Certificates() {}
 
@@ -80,15 +81,17 @@ public final class Certificates {
     /** Creates a DER-encoded CSR (RFC 2986) that proves possession of the key. The CA ignores its subject. */
     public static Bytes createCsr(KeyPair keyPair) {
         var key = SubjectPublicKeyInfo.getInstance(keyPair.getPublic().getEncoded());
-var request = new CertificationRequestInfo(new X500Name("CN=node"), key, new DERSet());
-try { return sign(request, Signature.getInstance(SignatureProviderSelector.ECDSA), keyPair.getPrivate());
+        var request = new CertificationRequestInfo(new X500Name("CN=node"), key, new DERSet());
+        try {
+            return sign(request, Signature.getInstance(SignatureProviderSelector.ECDSA), keyPair.getPrivate());
         } catch (GeneralSecurityException | IOException e) {
             throw new CryptoException("cannot create the CSR", e);
         }
     }
 
     /** Signs the content of a certificate or CSR in their common form (RFC 5280 section 4.1, RFC 2986 section 4.2). */
-    static Bytes sign(ASN1Object content, Signature ecdsa, PrivateKey key) throws GeneralSecurityException, IOException {
+    static Bytes sign(ASN1Object content, Signature ecdsa, PrivateKey key)
+            throws GeneralSecurityException, IOException {
         ecdsa.initSign(key);
         ecdsa.update(content.getEncoded(ASN1Encoding.DER));
         ASN1Encodable[] envelope = {content, SIGNATURE_ALGORITHM, new DERBitString(ecdsa.sign())};

@@ -10,7 +10,6 @@ import java.security.Signature;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.Base64;
-import java.util.Date;
 import java.util.Optional;
 import javax.net.ssl.X509ExtendedKeyManager;
 import org.bouncycastle.asn1.x500.X500Name;
@@ -31,8 +30,10 @@ public final class ProvisionalCertificate {
     public static X509ExtendedKeyManager keyManager(KeyPair keys) {
         var name = new X500Name("CN=joining node");
         var validity = new CertificateBuilder.Validity(Instant.EPOCH, Instant.EPOCH);
-try { Bytes encoded = new CertificateBuilder(name, BigInteger.ONE, validity, name, keys.getPublic()).sign(Signature.getInstance(SignatureProviderSelector.ECDSA), keys.getPrivate());
-return new ReloadableKeyManager(keys.getPrivate(), Certificates.decode(encoded));
+        try {
+            Bytes encoded = new CertificateBuilder(name, BigInteger.ONE, validity, name, keys.getPublic())
+                    .sign(Signature.getInstance(SignatureProviderSelector.ECDSA), keys.getPrivate());
+            return new ReloadableKeyManager(keys.getPrivate(), Certificates.decode(encoded));
         } catch (GeneralSecurityException | IOException e) {
             throw new CryptoException("cannot create the certificate for the join request", e);
         }

@@ -1,13 +1,10 @@
 package io.wgfabric.protocol.internal.udp;
 
+import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
+import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollEventLoopGroup;
 import io.netty.channel.nio.NioEventLoopGroup;
-import io.netty.channel.EventLoop;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.epoll.Epoll;
-import io.netty.channel.epoll.EpollIoHandler;
-import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.wgfabric.protocol.internal.system.SchedulingDelay;
 import java.lang.System.Logger;
@@ -41,8 +38,8 @@ public final class UdpEventLoop implements Executor, AutoCloseable {
 
     @SuppressWarnings("deprecation") // Netty 4.1, which an application may choose, has only these groups.
     public UdpEventLoop(String threadName) {
-var threads = new DefaultThreadFactory(threadName, true, Thread.NORM_PRIORITY);
-group = isNative ? new EpollEventLoopGroup(1, threads) : new NioEventLoopGroup(1, threads);
+        var threads = new DefaultThreadFactory(threadName, true, Thread.NORM_PRIORITY);
+        group = isNative ? new EpollEventLoopGroup(1, threads) : new NioEventLoopGroup(1, threads);
         loop = group.next();
     }
 

@@ -1,0 +1,34 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0">
+  <modelVersion>4.0.0</modelVersion>
+  <groupId>compatibility</groupId>
+  <artifactId>nats</artifactId>
+  <version>1</version>
+  <properties>
+    <maven.compiler.source>17</maven.compiler.source>
+    <maven.compiler.target>17</maven.compiler.target>
+    <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
+  </properties>
+  <dependencies>
+    <dependency>
+      <groupId>io.nats</groupId>
+      <artifactId>jnats</artifactId>
+      <version>${framework.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.wgfabric</groupId>
+      <artifactId>fabric-manager</artifactId>
+      <version>${fabric.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.wgfabric</groupId>
+      <artifactId>fabric-peer</artifactId>
+      <version>${fabric.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.wgfabric</groupId>
+      <artifactId>fabric-test</artifactId>
+      <version>${fabric.version}</version>
+    </dependency>
+  </dependencies>
+</project>
