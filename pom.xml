@@ -142,6 +142,7 @@
     <slf4j.version>2.0.20</slf4j.version>
     <snakeyaml-engine.version>3.0.1</snakeyaml-engine.version>
     <spring-boot.version>4.2.1</spring-boot.version>
+    <surefire.version>3.6.1</surefire.version>
     <testcontainers.version>2.0.5</testcontainers.version>
     <!-- Must match Spring Boot's version. -->
     <tomcat.version>11.0.30</tomcat.version>
@@ -608,7 +609,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>${surefire.version}</version>
         <configuration>
           <jvm>${fabric.test.java}</jvm>
           <!-- Tests use the internals of other modules. ModulePathTest covers the module path. -->

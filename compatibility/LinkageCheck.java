@@ -33,8 +33,9 @@ public final class LinkageCheck {
     private static final String OURS = "io/wgfabric/";
 
     /** Only the application brings these. They may be absent, and their own references are not our concern. */
-    private static final Pattern PROVIDED = Pattern.compile(
-            "(javax?|jdk|(com/)?sun|jakarta|reactor|org/(springframework|apache|jetbrains)|com/fasterxml/jackson/(core|databind))/.*");
+    private static final Pattern PROVIDED =
+            Pattern.compile("(javax?|jdk|(com/)?sun|jakarta|reactor|io/javalin|org/eclipse/jetty/ee10|"
+                    + "org/(springframework|apache|jetbrains)|com/fasterxml/jackson/(core|databind))/.*");
 
     // The tags of the constant pool (JVMS section 4.4).
     private static final int CLASS = 7;

@@ -37,7 +37,7 @@ public final class Json {
      */
     private static final int MAX_STRING_LENGTH = 64 << 20;
 
-    private static final JsonMapper MAPPER = build();
+    private static final JsonMapper MAPPER = buildOrExplain();
     private static final JsonMapper EXACT_MAPPER = withoutCoercion(MAPPER);
 
     private Json() {}
@@ -98,6 +98,16 @@ public final class Json {
                             + " has no value; set one, because an empty field does not select the default");
                 }
             }
+        }
+    }
+
+    private static JsonMapper buildOrExplain() {
+        try {
+            return build();
+        } catch (NoClassDefFoundError e) {
+            throw new LinkageError(
+                    "cannot load Jackson 3; use jackson-annotations 2.21 or later, as Spring Boot does since 3.5.13",
+                    e);
         }
     }
 

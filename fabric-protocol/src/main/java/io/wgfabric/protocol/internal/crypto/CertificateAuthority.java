@@ -21,8 +21,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import org.bouncycastle.asn1.ASN1BitString;
 import org.bouncycastle.asn1.ASN1Encoding;
 import org.bouncycastle.asn1.ASN1Primitive;
+import org.bouncycastle.asn1.ASN1Sequence;
 import org.bouncycastle.asn1.pkcs.CertificationRequest;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x509.BasicConstraints;
@@ -247,11 +249,13 @@ public final class CertificateAuthority {
     /** Verifies a CSR's signature (RFC 2986 section 4.2). */
     private static boolean isSignedBy(CertificationRequest csr, PublicKey key)
             throws GeneralSecurityException, IOException {
+        // The return type of getSignature() differs between BouncyCastle's editions.
+        var value = ASN1BitString.getInstance(ASN1Sequence.getInstance(csr).getObjectAt(2));
         Signature signature = SignatureProviderSelector.ecdsa();
         signature.initVerify(key);
         signature.update(csr.getCertificationRequestInfo().getEncoded(ASN1Encoding.DER));
         return csr.getSignatureAlgorithm().getAlgorithm().equals(Certificates.SIGNATURE_ALGORITHM.getAlgorithm())
-                && signature.verify(csr.getSignature().getOctets());
+                && signature.verify(value.getOctets());
     }
 
     private static X509Certificate sign(CertificateBuilder builder, PrivateKey key) {
