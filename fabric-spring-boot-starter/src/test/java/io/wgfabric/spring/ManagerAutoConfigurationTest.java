@@ -256,7 +256,7 @@ class ManagerAutoConfigurationTest {
                 .run("--fabric.manager=m1", "--fabric.manager.port=tcp://10.0.0.1:7443")
                 .close();
         var failure =
-                assertThrows(FabricStartupException.class, () -> application.run("--fabric.manager.members[0]=m1"));
-        assertTrue(failure.toString().contains("io.wgfabric:fabric-manager"));
+                assertThrows(BeansException.class, () -> application.run("--fabric.manager.members[0]=m1"));
+        assertTrue(failure.getMostSpecificCause().toString().contains("io.wgfabric:fabric-manager"));
     }
 }
