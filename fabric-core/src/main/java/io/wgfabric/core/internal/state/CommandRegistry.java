@@ -206,13 +206,13 @@ public final class CommandRegistry {
                     c -> c.domain() == null ? operators("dns") : admins("dns"),
                     DnsHandler::change),
             define("set-dns-upstream/1", SetDnsUpstream.class, c -> admins("dns"), DnsHandler::setUpstream),
-            define("set-service/1", Command.SetService.class, c -> operators(c.name()), ServiceHandler::set),
-            define("remove-service/1", Command.RemoveService.class, c -> operators(c.name()), ServiceHandler::remove),
+            define("set-service/1", Command.SetService.class, c -> operators(c.name()), DnsHandler::setService),
+            define("remove-service/1", Command.RemoveService.class, c -> operators(c.name()), DnsHandler::removeService),
             define(
                     "set-node-services/1",
                     InternalCommand.SetNodeServices.class,
                     c -> system(c.node()),
-                    ServiceHandler::setNodeServices),
+                    DnsHandler::setNodeServices),
             define(
                     "activate-router/1",
                     ActivateRouter.class,

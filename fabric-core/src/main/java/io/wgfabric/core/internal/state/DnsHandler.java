@@ -1,5 +1,11 @@
 package io.wgfabric.core.internal.state;
 
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.core.internal.command.InternalCommand;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
@@ -21,7 +27,10 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Handles the commands that change DNS settings. A custom record and a node can never have the same name. */
+/**
+ * Handles the commands that change DNS settings and services. A name belongs to only one of a node, a service and custom
+ * records. A service lists only {@linkplain DnsSettings#isEligible eligible} nodes.
+ */
 final class DnsHandler {
     private static final String SUBJECT = "dns";
 
@@ -38,7 +47,7 @@ final class DnsHandler {
         for (DnsRecord record : command.add()) {
             CommandHandlerResult unavailable = record.name()
                     .asNodeName()
-                    .map(name -> ServiceHandler.tags(tx).containsKey(name)
+                    .map(name -> serviceTags(tx).containsKey(name)
                             ? rejected(SUBJECT, Reason.NAME_TAKEN, MessageCode.NAME_USED_BY_SERVICE, name)
                             : validateName(tx, SUBJECT, name))
                     .orElse(null);
@@ -112,7 +121,7 @@ final class DnsHandler {
     }
 
     /** Returns a rejection if a name is reserved or belongs to a node. */
-    static @Nullable CommandHandlerResult validateName(StateTransaction tx, Object subject, NodeName name) {
+    private static @Nullable CommandHandlerResult validateName(StateTransaction tx, Object subject, NodeName name) {
         CommandHandlerResult reserved = NameGuard.validateNotReserved(subject, name);
         NodeId holder = tx.ownerOf(name);
         return reserved != null || holder == null
@@ -130,5 +139,77 @@ final class DnsHandler {
     static boolean hasRecord(StateTransaction tx, NodeName name) {
         return tx.cluster != null
                 && tx.cluster.dns().records().stream().map(DnsRecord::name).anyMatch(DnsName.of(name)::equals);
+    }
+
+    static CommandHandlerResult setService(StateTransaction tx, Command.SetService command) {
+        NodeName name = command.name();
+        CommandHandlerResult unavailable = validateName(tx, name, name);
+        if (unavailable != null) {
+            return unavailable;
+        }
+        if (hasRecord(tx, name)) {
+            return rejected(name, Reason.NAME_TAKEN, MessageCode.NAME_USED_BY_DNS_RECORD, name, name);
+        }
+        Message error = TokenHandler.validate(Set.of(command.tag()));
+        if (error != null) {
+            return rejected(name, Reason.INVALID, error);
+        }
+        SortedMap<NodeName, String> services = new TreeMap<>(serviceTags(tx));
+        services.put(name, command.tag());
+        if (services.size() > ClusterLimits.MAX_SERVICES) {
+            return rejected(name, Reason.LIMIT_REACHED, MessageCode.SERVICE_LIMIT_REACHED, ClusterLimits.MAX_SERVICES);
+        }
+        storeServices(tx, services, name);
+        return accepted(name, MessageCode.SERVICE_SET, command.tag());
+    }
+
+    static CommandHandlerResult removeService(StateTransaction tx, Command.RemoveService command) {
+        NodeName name = command.name();
+        SortedMap<NodeName, String> services = new TreeMap<>(serviceTags(tx));
+        String tag = services.remove(name);
+        if (tag == null) {
+            return rejected(name, Reason.INVALID, MessageCode.SERVICE_NOT_FOUND, name);
+        }
+        storeServices(tx, services, name);
+        tx.protectFormerName(name);
+        return accepted(name, MessageCode.SERVICE_SET, tag);
+    }
+
+    private static void storeServices(StateTransaction tx, SortedMap<NodeName, String> services, NodeName changed) {
+        DnsSettings dns = tx.requireCluster().dns().withServices(services);
+        tx.cluster = tx.requireCluster().withDns(dns);
+        tx.events.add(new Event.ServiceChanged(changed));
+        tx.nodes().values().stream()
+                .filter(node -> node.routing().services().contains(changed) && !dns.isEligible(node, changed))
+                .forEach(tx::updateNode);
+    }
+
+    static CommandHandlerResult setNodeServices(StateTransaction tx, InternalCommand.SetNodeServices command) {
+        Node node = tx.nodes().get(command.node());
+        if (node == null) {
+            return NodeCommandHandler.nodeNotFound(command.node());
+        }
+        Node updated = retainEligibleServices(tx, node.withRouting(node.routing().withServices(command.services())));
+        tx.updateNode(updated);
+        return accepted(
+                node.id(),
+                MessageCode.NODE_SERVICES_CHANGED,
+                node.name(),
+                node.routing().services(),
+                updated.routing().services());
+    }
+
+    /** Returns the node without the services for which it is not eligible. */
+    static Node retainEligibleServices(StateTransaction tx, Node node) {
+        List<NodeName> listed = node.routing().services();
+        List<NodeName> eligible = listed.stream()
+                .filter(service -> tx.requireCluster().dns().isEligible(node, service))
+                .toList();
+        return eligible.equals(listed) ? node : node.withRouting(node.routing().withServices(eligible));
+    }
+
+    /** Returns the tag of each service. */
+    static SortedMap<NodeName, String> serviceTags(StateTransaction tx) {
+        return tx.requireCluster().dns().services();
     }
 }

@@ -54,7 +54,7 @@ final class NameGuard {
      * A peer counts as a replica if its token is ephemeral or has the tag of a service.
      */
     static boolean isSharedByReplicas(StateTransaction tx, Token token, NodeName name) {
-        SortedMap<NodeName, String> services = ServiceHandler.tags(tx);
+        SortedMap<NodeName, String> services = DnsHandler.serviceTags(tx);
         boolean isShared = services.containsKey(name)
                 || (tx.ownerOf(name) != null && !isProtected(tx, name) && !hasUsableToken(tx, name));
         return isShared

@@ -238,7 +238,7 @@ final class NodeCommandHandler {
         if (DnsHandler.hasRecord(tx, name)) {
             return rejected(node, Reason.NAME_TAKEN, MessageCode.NAME_USED_BY_DNS_RECORD, name, name);
         }
-        if (ServiceHandler.tags(tx).containsKey(name)) {
+        if (DnsHandler.serviceTags(tx).containsKey(name)) {
             return rejected(node, Reason.NAME_TAKEN, MessageCode.NAME_USED_BY_SERVICE, name);
         }
         NodeId owner = tx.ownerOf(name);

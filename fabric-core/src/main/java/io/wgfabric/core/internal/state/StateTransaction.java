@@ -135,7 +135,7 @@ final class StateTransaction {
         if (!nodes().containsKey(node.id())) {
             throw new IllegalStateException("cannot update a node that is not a cluster member");
         }
-        nodeTable = nodeTable.plus(ServiceHandler.retainEligible(this, node));
+        nodeTable = nodeTable.plus(DnsHandler.retainEligibleServices(this, node));
         events.add(new Event.NodeChanged(node.id()));
     }
 

@@ -1,5 +1,6 @@
 package io.wgfabric.manager.internal.rest;
 
+import io.wgfabric.manager.internal.rest.services.ServiceResource;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.ADMIN;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.ANYONE;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.BACKUP;
@@ -153,7 +154,7 @@ final class RestRouteTable {
                 support, auth, oidc, () -> URI.create("https://" + context.apiAddress() + WebUiAssets.PATH));
         sessions = new WebUiSessionResource(context, support, auth, sessionStore, oidc);
         resourceRoutes = Stream.of(
-                        new ServiceResource(context.api().services(), support, rollout).routes(),
+                        new ServiceResource(context.api().services(), support, rollout::isAppliedByPeersOf).routes(),
                         new UserResource(context.api().users(), support, context.fabric()::time).routes(),
                         new JoinRuleResource(context.fabric(), context.keyring(), context.rejections()).routes(),
                         new AccountResource(context, support, auth, oidc).routes())

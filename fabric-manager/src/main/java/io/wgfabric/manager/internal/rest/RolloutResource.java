@@ -31,7 +31,7 @@ final class RolloutResource {
 
     void show(RestExchange exchange) {
         support.respondToRead(exchange, read -> {
-            FabricStateView view = requireConfirmed(read);
+            FabricStateView view = read.confirmedView();
             long latest = view.revision().number();
             var target = new StateVersion(
                     view.stateVersion().epoch(), new Revision(exchange.numberParam("revision", latest, 0, latest)));
@@ -47,13 +47,7 @@ final class RolloutResource {
         });
     }
 
-    /** A manager with a stale state may lack the change, and would then find all nodes up to date. */
-    static FabricStateView requireConfirmed(AsyncRestResponder.ReadResult read) {
-        if (read.stale()) {
-            throw ProblemDetailsException.unavailable("no quorum has confirmed this manager's state; retry");
-        }
-        return read.view();
-    }
+
 
     /** Returns whether a node, and the online nodes that may know of it, have applied a state. */
     boolean isAppliedByPeersOf(NodeId id, FabricStateView view) {

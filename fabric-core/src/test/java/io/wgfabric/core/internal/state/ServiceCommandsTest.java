@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.pcollections.TreePSet;
 
 /** Tests which nodes a service can list, who learns of them, and who may have its name. */
-class ServiceHandlerTest {
+class ServiceCommandsTest {
     private static final NodeName ORDERS = new NodeName("orders");
     private static final NodeId REPLICA = NodeId.of(1);
     private static final TokenId TAGGED = TokenId.of(1);
@@ -34,7 +34,7 @@ class ServiceHandlerTest {
     private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
     private final TokenId untagged = machine.token(2, NodeRole.PEER, 0);
 
-    ServiceHandlerTest() {
+    ServiceCommandsTest() {
         machine.commit(TestStateMachine.createOwnedToken(1, null, null, "app"));
         machine.join(TAGGED, 1).orThrow();
         machine.commit(new Command.SetService(ORDERS, "app"));

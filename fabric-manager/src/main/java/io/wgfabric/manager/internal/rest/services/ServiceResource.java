@@ -1,5 +1,7 @@
-package io.wgfabric.manager.internal.rest;
+package io.wgfabric.manager.internal.rest.services;
 
+import java.util.function.BiPredicate;
+import io.wgfabric.api.common.NodeId;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.MANAGER;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.NODE;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.OPERATOR;
@@ -27,21 +29,22 @@ import io.wgfabric.protocol.internal.wire.ReplicaStatus;
 import java.util.List;
 
 /** REST endpoints for services. Nodes announce their services in heartbeats. */
-final class ServiceResource {
+public final class ServiceResource {
     private static final ApiParameter SERVICE =
             ApiParameter.path("service", NodeName.class, "Name of the service, without the domain.");
 
     private final ServiceRegistry services;
     private final AsyncRestResponder support;
-    private final RolloutResource rollout;
+    private final BiPredicate<NodeId, FabricStateView> isApplied;
 
-    ServiceResource(ServiceRegistry services, AsyncRestResponder support, RolloutResource rollout) {
+    /** @param isApplied whether a node and its peers have applied a state */
+public ServiceResource(ServiceRegistry services, AsyncRestResponder support, BiPredicate<NodeId, FabricStateView> isApplied) {
         this.services = services;
         this.support = support;
-        this.rollout = rollout;
+        this.isApplied = isApplied;
     }
 
-    List<ApiRoute> routes() {
+    public List<ApiRoute> routes() {
         return List.of(
                 route(GET, "/v1/services", this::list, VIEWER, MANAGER)
                         .named(ApiTag.SERVICES, "listServices")
@@ -86,12 +89,15 @@ final class ServiceResource {
     private void showReplica(RestExchange exchange) {
         NodeName service = name(exchange);
         support.respondToRead(exchange, read -> {
-            FabricStateView view = RolloutResource.requireConfirmed(read);
-            Node node = NodeResource.find(view, exchange.actor().id());
+            FabricStateView view = read.confirmedView();
+            Node node = view.node(new NodeId(exchange.actor().id())).orElse(null);
+if (node == null) {
+return new ReplicaStatus(false, false, false);
+}
             return new ReplicaStatus(
                     view.cluster().orElseThrow().dns().isEligible(node, service),
                     node.routing().services().contains(service),
-                    view.nodes().size() < Timing.DELAY_REPORTS_FROM && rollout.isAppliedByPeersOf(node.id(), view));
+                    view.nodes().size() < Timing.DELAY_REPORTS_FROM && isApplied.test(node.id(), view));
         });
     }
 
