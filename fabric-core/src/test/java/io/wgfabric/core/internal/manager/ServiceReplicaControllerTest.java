@@ -64,6 +64,7 @@ class ServiceReplicaControllerTest {
     }
 
     private boolean isListedAfter(Heartbeat.Builder heartbeat) {
+        now = now.plusMillis(1);
         presence.recordHeartbeat(NODE, heartbeat.build());
         return isListedAfter(Duration.ZERO);
     }
