@@ -27,7 +27,7 @@ import org.springframework.http.client.ClientHttpRequestFactory;
 
 /**
  * Lets the HTTP clients that Spring Boot builds reach the overlay. They use the JDK's client, which chooses a proxy for
- * each request and redirect without resolving the name.
+ * each request without resolving the name.
  */
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnClass({ClientHttpRequestFactoryBuilder.class, ClientHttpRequestFactory.class})

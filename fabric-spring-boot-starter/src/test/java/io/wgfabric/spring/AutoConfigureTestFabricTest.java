@@ -132,11 +132,11 @@ class AutoConfigureTestFabricTest {
     }
 
     @Test
-    void httpClientsChooseTheNetworkForEachRequestAndRedirect() throws IOException {
+    void httpClientsChooseTheNetworkForEachRequest() throws IOException {
         HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.createContext("/", exchange -> {
-            exchange.getResponseHeaders().add("Location", "http://web-1/overlay");
-            exchange.sendResponseHeaders(exchange.getRequestURI().getPath().equals("/overlay") ? 202 : 302, -1);
+            exchange.getResponseHeaders().add("Location", "http://web-1/");
+            exchange.sendResponseHeaders(exchange.getRequestURI().getPath().equals("/redirect") ? 302 : 202, -1);
             exchange.close();
         });
         server.start();
@@ -146,11 +146,9 @@ class AutoConfigureTestFabricTest {
             WebClient reactive = context.getBean(WebClient.Builder.class).build();
             context.getBean(TestFabric.class).addService("shop", "web");
             web.announce("shop");
-            for (String host : List.of(
-                    "shop",
-                    "web-1.fabric.internal",
-                    "localhost:" + server.getAddress().getPort())) {
-                String url = "http://" + host;
+            String outside = "localhost:" + server.getAddress().getPort();
+            for (String target : List.of("shop/redirect", "web-1.fabric.internal", outside)) {
+                String url = "http://" + target;
                 assertEquals(
                         HttpStatus.ACCEPTED,
                         rest.get().uri(url).retrieve().toBodilessEntity().getStatusCode());
@@ -163,6 +161,12 @@ class AutoConfigureTestFabricTest {
                                 .map(ResponseEntity::getStatusCode)
                                 .block());
             }
+            assertThrows(
+                    ResourceAccessException.class,
+                    () -> rest.get()
+                            .uri("http://" + outside + "/redirect")
+                            .retrieve()
+                            .toBodilessEntity());
             String error = assertThrows(
                             ResourceAccessException.class,
                             () -> rest.get().uri("http://missing").retrieve().toBodilessEntity())
