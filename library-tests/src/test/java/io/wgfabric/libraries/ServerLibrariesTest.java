@@ -2,6 +2,7 @@ package io.wgfabric.libraries;
 
 import static io.wgfabric.simulation.internal.machine.ExternalCommandRunner.args;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -59,6 +60,7 @@ import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import org.apache.catalina.loader.WebappClassLoaderBase;
 import org.apache.catalina.startup.Tomcat;
 import org.apache.catalina.valves.RemoteIpValve;
 import org.eclipse.jetty.io.Content;
@@ -116,6 +118,12 @@ final class ServerLibrariesTest {
         tomcat.start();
         try {
             assertIdentifiesHttpCallers(80);
+            for (Thread thread : Thread.getAllStackTraces().keySet()) {
+                assertFalse(
+                        thread.getName().startsWith("fabric-caller")
+                                && thread.getContextClassLoader() instanceof WebappClassLoaderBase,
+                        thread + " retains the web application");
+            }
         } finally {
             tomcat.stop();
             tomcat.destroy();

@@ -1,6 +1,5 @@
 package io.wgfabric.peer.internal.node;
 
-import io.netty.util.concurrent.DefaultThreadFactory;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
@@ -45,12 +44,7 @@ final class CallerCache implements AutoCloseable {
     private final InstantSource clock;
     private final Map<Address, Entry> entries = new HashMap<>();
     private final ThreadPoolExecutor executor = new ThreadPoolExecutor(
-            THREADS,
-            THREADS,
-            1,
-            TimeUnit.MINUTES,
-            new ArrayBlockingQueue<>(MAX_ENTRIES),
-            new DefaultThreadFactory("fabric-caller", true));
+            THREADS, THREADS, 1, TimeUnit.MINUTES, new ArrayBlockingQueue<>(MAX_ENTRIES), CallerCache::newThread);
     private final AtomicBoolean available = new AtomicBoolean(true);
 
     CallerCache(Function<Address, CallerResponse> managers, InstantSource clock) {
@@ -120,5 +114,13 @@ final class CallerCache implements AutoCloseable {
     public void close() {
         available.set(false);
         executor.shutdownNow();
+    }
+
+    /** A thread that inherited the class loader of a web application would keep it in memory. */
+    private static Thread newThread(Runnable task) {
+        var thread = new Thread(task, "fabric-caller");
+        thread.setDaemon(true);
+        thread.setContextClassLoader(CallerCache.class.getClassLoader());
+        return thread;
     }
 }

@@ -14,6 +14,7 @@ interface SocketTask {
     static void start(SocketTask task) throws IOException {
         var thread = new Thread(null, () -> runQuietly(task), "fabric-proxy", ProxyLimits.STACK_BYTES, false);
         thread.setDaemon(true);
+        thread.setContextClassLoader(SocketTask.class.getClassLoader());
         try {
             thread.start();
         } catch (OutOfMemoryError e) {
