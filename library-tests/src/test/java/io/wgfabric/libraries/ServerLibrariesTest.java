@@ -246,6 +246,7 @@ final class ServerLibrariesTest {
     }
 
     @Test
+    @SuppressWarnings("AddressSelection") // nginx listens on exactly this address.
     void nginxReadsCallerFromProxyHeader(@TempDir Path directory) throws Exception {
         Path pidFile = directory.resolve("nginx.pid");
         Path configuration = Files.writeString(directory.resolve("nginx.conf"), """
