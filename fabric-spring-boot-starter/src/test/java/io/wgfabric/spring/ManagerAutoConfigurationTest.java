@@ -245,6 +245,12 @@ class ManagerAutoConfigurationTest {
         assertFalse(output.getAll().contains("s3cret"));
     }
 
+    /** Spring Boot 3.5 prefers Jetty to Undertow and Reactor Netty if it finds Jetty's Servlet support. */
+    @Test
+    void bringsNoServerThatSpringBootCouldChoose() {
+        assertThrows(ClassNotFoundException.class, () -> Class.forName("org.eclipse.jetty.ee10.servlet.ServletHolder"));
+    }
+
     @Test
     void needsItsDependencyOnlyIfItIsConfigured() {
         var application = new SpringApplicationBuilder(FabricManagerAutoConfiguration.class)
