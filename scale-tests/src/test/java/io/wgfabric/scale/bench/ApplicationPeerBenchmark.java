@@ -57,8 +57,8 @@ public final class ApplicationPeerBenchmark {
         BenchmarkedBuild current = builds.get(0);
         BenchmarkedBuild baseline = builds.get(builds.size() - 1);
         try (BenchmarkRun run = BenchmarkRun.begin("application");
-                ClusterDriver first = current.cluster(1, 1).start();
-                ClusterDriver second = baseline.cluster(1, 1).start()) {
+                ClusterDriver first = current.cluster(1, 1).withRoutedNetwork().start();
+                ClusterDriver second = baseline.cluster(1, 1).withRoutedNetwork().start()) {
             var benchmark = new ApplicationPeerBenchmark(run);
             benchmark.compareRequests(List.of(startTomcat(first, current, true), startTomcat(second, baseline, false)));
             benchmark.compareTransfers(List.of(startTransfers(first, current), startTransfers(second, baseline)));
