@@ -42,7 +42,6 @@ record ExampleApplicationDriver(Class<?> application) {
         return List.of(
                 "SERVER_ADDRESS=" + self,
                 "FABRIC_MANAGER_DATA_DIRECTORY=${FABRIC_DATA}",
-                "FABRIC_MANAGER_NAME=${FABRIC_NAME}",
                 "FABRIC_MANAGER_TUNNEL=" + tunnels);
     }
 
