@@ -24,20 +24,21 @@ final class ServiceFailoverTest extends UserspaceTestBase {
     private static final String NAME = "orders.fabric.internal";
 
     private final List<NodeDriver> replicas = new ArrayList<>();
-    private final NodeDriver client = addPeer("client");
+    private final NodeDriver client = addPeer("web");
     private final NodeDriver application = addUserspacePeer(addHost("application"));
     private final NodeDriver proxy = cluster.createNode(NodeRole.PEER, addHost("proxy"));
 
     ServiceFailoverTest() {
         proxy.launch(cluster.peerToken(), "--userspace", "--socks5", "1080", "--http-proxy", "3128");
-        proxy.awaitReady();
+        await("the proxies to start", () -> proxy.machine().output().contains(":3128"));
         cluster.runCliJson("service", "set", "orders", "--tag", "orders");
         var token = cluster.createToken(NodeRole.PEER, 0, "--tag", "orders");
         for (int i = 1; i <= 3; i++) {
             NodeDriver replica = cluster.addPeer(addHost("orders-" + i), token);
-            replica.host()
-                    .sh(
-                            "socat TCP-LISTEN:80,fork,reuseaddr SYSTEM:'read r; echo HTTP/1.0 204 OK; echo' >/dev/null 2>&1 &");
+            replica.host().sh("""
+                    printf 'HTTP/1.0 204 OK\\r\\n\\r\\n' >/run/response
+                    socat TCP-LISTEN:80,fork,reuseaddr SYSTEM:'read request; cat /run/response' >/dev/null 2>&1 &
+                    """);
             replica.runCli("service", "announce", "orders");
             replicas.add(replica);
         }

@@ -207,7 +207,11 @@ public final class CommandRegistry {
                     DnsHandler::change),
             define("set-dns-upstream/1", SetDnsUpstream.class, c -> admins("dns"), DnsHandler::setUpstream),
             define("set-service/1", Command.SetService.class, c -> operators(c.name()), DnsHandler::setService),
-            define("remove-service/1", Command.RemoveService.class, c -> operators(c.name()), DnsHandler::removeService),
+            define(
+                    "remove-service/1",
+                    Command.RemoveService.class,
+                    c -> operators(c.name()),
+                    DnsHandler::removeService),
             define(
                     "set-node-services/1",
                     InternalCommand.SetNodeServices.class,

@@ -1,29 +1,29 @@
 package io.wgfabric.core.internal.state;
 
-import io.wgfabric.api.common.Message;
-import io.wgfabric.api.internal.state.Node;
-import io.wgfabric.core.internal.command.InternalCommand;
-import java.util.Set;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
 import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
 
 import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.DnsSettings;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.DnsName;
 import io.wgfabric.api.net.DnsRecord;
 import io.wgfabric.api.net.DnsUpstream;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.Command.ChangeDns;
 import io.wgfabric.core.internal.command.Event;
+import io.wgfabric.core.internal.command.InternalCommand;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -189,7 +189,8 @@ final class DnsHandler {
         if (node == null) {
             return NodeCommandHandler.nodeNotFound(command.node());
         }
-        Node updated = retainEligibleServices(tx, node.withRouting(node.routing().withServices(command.services())));
+        Node updated =
+                retainEligibleServices(tx, node.withRouting(node.routing().withServices(command.services())));
         tx.updateNode(updated);
         return accepted(
                 node.id(),

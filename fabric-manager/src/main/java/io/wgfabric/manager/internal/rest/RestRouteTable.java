@@ -1,6 +1,5 @@
 package io.wgfabric.manager.internal.rest;
 
-import io.wgfabric.manager.internal.rest.services.ServiceResource;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.ADMIN;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.ANYONE;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.BACKUP;
@@ -66,6 +65,7 @@ import io.wgfabric.manager.internal.rest.routing.ApiTag;
 import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.internal.rest.routing.OpenApiDocument;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
+import io.wgfabric.manager.internal.rest.services.ServiceResource;
 import io.wgfabric.protocol.internal.relay.RelayFrame;
 import io.wgfabric.protocol.internal.wire.CallerResponse;
 import io.wgfabric.protocol.internal.wire.CertificateRequest;

@@ -9,7 +9,6 @@ import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.manager.internal.rest.messages.ApiResponses.PendingNode;
 import io.wgfabric.manager.internal.rest.messages.ApiResponses.RolloutResponse;
 import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
-import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.time.Duration;
@@ -46,8 +45,6 @@ final class RolloutResource {
                     pending.stream().limit(RolloutResponse.MAX_NODES).toList());
         });
     }
-
-
 
     /** Returns whether a node, and the online nodes that may know of it, have applied a state. */
     boolean isAppliedByPeersOf(NodeId id, FabricStateView view) {

@@ -21,13 +21,13 @@ public final class AsyncRestResponder {
             return stale ? Boolean.TRUE : null;
         }
 
-/** Returns the state for a caller that waits for a change, which a stale state may lack. */
-public FabricStateView confirmedView() {
-if (stale) {
-throw ProblemDetailsException.unavailable("no quorum has confirmed this manager's state; retry");
-}
-return view;
-}
+        /** Returns the state for a caller that waits for a change, which a stale state may lack. */
+        public FabricStateView confirmedView() {
+            if (stale) {
+                throw ProblemDetailsException.unavailable("no quorum has confirmed this manager's state; retry");
+            }
+            return view;
+        }
     }
 
     private final FabricStateReplica fabric;

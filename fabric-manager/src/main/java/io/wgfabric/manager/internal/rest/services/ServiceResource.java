@@ -1,7 +1,5 @@
 package io.wgfabric.manager.internal.rest.services;
 
-import java.util.function.BiPredicate;
-import io.wgfabric.api.common.NodeId;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.MANAGER;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.NODE;
 import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.OPERATOR;
@@ -12,6 +10,7 @@ import static io.wgfabric.manager.internal.rest.routing.ApiRoute.PUT;
 import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.validated;
 
+import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
@@ -27,6 +26,7 @@ import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.wire.ReplicaStatus;
 import java.util.List;
+import java.util.function.BiPredicate;
 
 /** REST endpoints for services. Nodes announce their services in heartbeats. */
 public final class ServiceResource {
@@ -38,7 +38,8 @@ public final class ServiceResource {
     private final BiPredicate<NodeId, FabricStateView> isApplied;
 
     /** @param isApplied whether a node and its peers have applied a state */
-public ServiceResource(ServiceRegistry services, AsyncRestResponder support, BiPredicate<NodeId, FabricStateView> isApplied) {
+    public ServiceResource(
+            ServiceRegistry services, AsyncRestResponder support, BiPredicate<NodeId, FabricStateView> isApplied) {
         this.services = services;
         this.support = support;
         this.isApplied = isApplied;
@@ -91,9 +92,9 @@ public ServiceResource(ServiceRegistry services, AsyncRestResponder support, BiP
         support.respondToRead(exchange, read -> {
             FabricStateView view = read.confirmedView();
             Node node = view.node(new NodeId(exchange.actor().id())).orElse(null);
-if (node == null) {
-return new ReplicaStatus(false, false, false);
-}
+            if (node == null) {
+                return new ReplicaStatus(false, false, false);
+            }
             return new ReplicaStatus(
                     view.cluster().orElseThrow().dns().isEligible(node, service),
                     node.routing().services().contains(service),
