@@ -13,8 +13,6 @@ open module io.wgfabric.peer {
 
     exports io.wgfabric.peer;
     exports io.wgfabric.peer.tomcat;
-    exports io.wgfabric.peer.internal.tomcat to
-            io.wgfabric.spring;
     exports io.wgfabric.peer.internal.netstack to
             io.wgfabric.test;
 }

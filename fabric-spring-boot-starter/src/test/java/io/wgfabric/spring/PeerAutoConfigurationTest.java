@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.SocketAddress;
 import java.net.URI;
 import java.net.UnknownHostException;
 import java.net.http.HttpClient;
@@ -51,6 +52,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.boot.web.server.WebServerFactory;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -59,6 +61,9 @@ import org.springframework.security.config.annotation.web.builders.HttpSecurity;
 import org.springframework.security.config.http.SessionCreationPolicy;
 import org.springframework.security.web.SecurityFilterChain;
 import org.springframework.web.client.RestClient;
+import reactor.netty.http.Http2SslContextSpec;
+import reactor.netty.http.HttpProtocol;
+import reactor.netty.transport.ProxyProvider;
 
 /** Starts and stops applications that join with a token. */
 @Tag("spring")
@@ -175,7 +180,7 @@ class PeerAutoConfigurationTest {
     }
 
     @Test
-    void identifiesTheCallerOverTlsAndHttp2(@TempDir Path directory) throws Exception {
+    void identifiesTheCallerAndShutsDownOverTlsAndHttp2(@TempDir Path directory) throws Exception {
         run(
                 directory,
                 System.getProperty("java.home") + "/bin/keytool -genkeypair -keyalg EC -dname CN=orders"
@@ -194,6 +199,22 @@ class PeerAutoConfigurationTest {
             var response = send(client, request(context, "https://orders:PORT/caller"));
             assertEquals(HttpClient.Version.HTTP_2, response.version());
             assertEquals("web-1 [tag:web] " + web.addresses().get(0).getHostAddress(), response.body());
+
+            // Java 17's client aborts its requests on GOAWAY.
+            var tls = Http2SslContextSpec.forClient()
+                    .configure(builder -> builder.trustManager(
+                            SslBundle.of(trusted).getManagers().getTrustManagerFactory()))
+                    .sslContext();
+            SocketAddress proxy =
+                    web.proxySelector().select(response.uri()).get(0).address();
+            var slow = reactor.netty.http.client.HttpClient.create()
+                    .protocol(HttpProtocol.H2)
+                    .secure(spec -> spec.sslContext(tls))
+                    .proxy(spec -> spec.type(ProxyProvider.Proxy.HTTP).socketAddress(proxy))
+                    .get()
+                    .uri(response.uri().resolve("/slow"));
+            assertShutsDownGracefully(
+                    context, slow.responseContent().aggregate().asString().toFuture());
         }
     }
 
@@ -202,23 +223,31 @@ class PeerAutoConfigurationTest {
         Path token = Files.writeString(directory.resolve("token"), token() + "\n");
         try (var context = application("fabric.peer.token=", "fabric.peer.token-file=" + token)
                 .run()) {
-            var peer = context.getBean(FabricPeer.class);
-            var application = context.getBean(PeerApplication.class);
             HttpRequest slow = request(context, "http://orders:PORT/slow").build();
-            var response = overlay.sendAsync(slow, HttpResponse.BodyHandlers.ofString());
-            application.slowRequestStarted.await();
-
-            var closed = CompletableFuture.runAsync(context::close);
-            await().untilAsserted(() -> assertThrows(
-                    ConnectException.class,
-                    () -> web.connect(peer.name().text(), slow.uri().getPort()).close()));
-            assertThrows(UnknownHostException.class, () -> web.resolve("orders"));
-            application.slowRequestReleased.countDown();
-
-            assertEquals("finished", response.get().body());
-            closed.get();
-            assertTrue(peer.isClosed());
+            assertShutsDownGracefully(
+                    context,
+                    overlay.sendAsync(slow, HttpResponse.BodyHandlers.ofString())
+                            .thenApply(HttpResponse::body));
         }
+    }
+
+    private void assertShutsDownGracefully(
+            ConfigurableApplicationContext context, CompletableFuture<String> slowResponse) throws Exception {
+        var peer = context.getBean(FabricPeer.class);
+        var application = context.getBean(PeerApplication.class);
+        int port = context.getEnvironment().getRequiredProperty("local.server.port", Integer.class);
+        application.slowRequestStarted.await();
+
+        var closed = CompletableFuture.runAsync(context::close);
+        await().untilAsserted(() -> assertThrows(
+                ConnectException.class,
+                () -> web.connect(peer.name().text(), port).close()));
+        assertThrows(UnknownHostException.class, () -> web.resolve("orders"));
+        application.slowRequestReleased.countDown();
+
+        assertEquals("finished", slowResponse.get());
+        closed.get();
+        assertTrue(peer.isClosed());
     }
 
     /** Uses the database when it is destroyed. */

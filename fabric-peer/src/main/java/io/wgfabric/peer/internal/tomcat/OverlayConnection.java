@@ -10,7 +10,6 @@ import java.util.function.Supplier;
  *
  * @param callerLookup called each time, because tags can change while the connection is open
  */
-@SuppressWarnings("exports") // Tomcat is optional.
 public record OverlayConnection(
         ServletConnection delegate, String remoteAddress, Supplier<Optional<RemoteNode>> callerLookup)
         implements ServletConnection {

@@ -8,7 +8,6 @@ import org.apache.catalina.connector.Connector;
 import org.apache.coyote.http11.Http11NioProtocol;
 
 /** HTTP on an {@link OverlayEndpoint}. Spring Boot creates it by name, so it gets its peer after construction. */
-@SuppressWarnings("exports") // Tomcat is optional.
 public final class OverlayProtocol extends Http11NioProtocol {
     public OverlayProtocol() {
         super(new OverlayEndpoint());
