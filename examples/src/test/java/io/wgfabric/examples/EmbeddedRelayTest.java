@@ -2,6 +2,7 @@ package io.wgfabric.examples;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.simulation.PingStats;
 import io.wgfabric.simulation.internal.cluster.ClusterDriver;
@@ -27,7 +28,8 @@ class EmbeddedRelayTest {
     void boxWithoutUdpIsReachableWithoutLoss(Class<?> application) {
         try (ClusterDriver shop = new ExampleApplicationDriver(application)
                 .start(ClusterDriver.of(1, 0).withRoutedNetwork(), /* tunnels= */ true)) {
-            JoinToken token = shop.createToken(NodeRole.PEER, 2);
+            var twoUses = CreateTokenRequest.builder().uses(2).build();
+            JoinToken token = JoinToken.of(shop.restClient().sendWithRetry("POST", "/v1/tokens", twoUses));
             NodeDriver open = shop.addPeer(token, List.of());
             NodeDriver blocked = shop.createNode(NodeRole.PEER);
             blocked.host().nft("""
