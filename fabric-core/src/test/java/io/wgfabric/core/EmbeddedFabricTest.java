@@ -308,6 +308,7 @@ class EmbeddedFabricTest {
 
     @Test
     void offlineEphemeralNodeIsReplacedOnlyByJoinThatIsAdmitted() {
+        var tracker = new NodePresenceTracker(() -> now, Timing.DEFAULT);
         NodeJoinService admission = new NodeJoinService(
                 fabric.fabric(),
                 fabric.keyring(),
@@ -315,7 +316,7 @@ class EmbeddedFabricTest {
                 new RejectedRequestAuditor(),
                 view -> Bytes.of(new byte[32]),
                 InstantSource.system(),
-                node -> true);
+                tracker);
         NodeName name = new NodeName("worker");
         var token = issue(
                 "named",
@@ -324,12 +325,14 @@ class EmbeddedFabricTest {
                         .name(name)
                         .ephemeral(Duration.ofMinutes(5))
                         .build());
-        join(request(token.text(), "a", "j1"));
+        now = tracker.silentSince(join(request(token.text(), "a", "j1")).node().id())
+                .plus(Timing.DEFAULT.offlineAfter());
 
         JoinResponse replacement = admission
                 .join(request(token.text(), "b", "j2"), "192.0.2.1")
                 .toCompletableFuture()
                 .join();
+        now = tracker.silentSince(replacement.node().id()).plus(Timing.DEFAULT.offlineAfter());
         var usedUp = admission
                 .join(request(token.text(), "worker", "j3"), "192.0.2.1")
                 .toCompletableFuture();

@@ -44,6 +44,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import javax.net.ServerSocketFactory;
 import javax.net.SocketFactory;
 import org.jspecify.annotations.Nullable;
@@ -259,29 +260,31 @@ public final class FabricPeer implements Closeable {
     }
 
     /**
-     * Makes this peer a replica of a service, so that the service's name resolves to it while it is online. Call it once
+     * Makes this peer a replica of services, so that their names resolve to it while it is online. Call it once
      * the application is ready. It returns when clients know of the replica, within 10 s. The announcement outlasts
      * outages, but not this peer. A peer can announce up to 8 services. Idempotent.
      *
-     * @throws IOException if the service does not exist, this node lacks its tag, or no manager confirms the change. The
+     * @throws IOException if a service does not exist, this node lacks its tag, or no manager confirms the change. The
      *     announcement then stays pending, and takes effect as soon as it can.
      * @throws IllegalArgumentException if the name is not a lower-case DNS label
      */
-    public void announce(String service) throws IOException {
+    public void announce(String... services) throws IOException {
         node.netstack().requireOpen();
-        node.agent().services().announce(new NodeName(service));
+        node.agent().services().announce(Stream.of(services).map(NodeName::new).toList());
     }
 
     /**
-     * Ends an {@linkplain #announce announcement}. Call it before the server stops. It returns within 10 s: when the
-     * online nodes no longer resolve the service to this peer, or have had 3 s to apply the change. Established
+     * Ends {@linkplain #announce announcements}. Call it before the server stops. It returns within 10 s: when the
+     * online nodes no longer resolve the services to this peer, or have had 3 s to apply the change. Established
      * connections continue. Idempotent.
      *
      * @throws IOException if no manager confirms the change, which then takes effect as soon as it can
      */
-    public void withdraw(String service) throws IOException {
+    public void withdraw(String... services) throws IOException {
         if (!isClosed()) {
-            node.agent().services().withdraw(new NodeName(service));
+            node.agent()
+                    .services()
+                    .withdraw(Stream.of(services).map(NodeName::new).toList());
         }
     }
 

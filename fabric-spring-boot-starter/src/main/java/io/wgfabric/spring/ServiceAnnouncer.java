@@ -55,25 +55,19 @@ final class ServiceAnnouncer implements SmartLifecycle, ApplicationListener<Avai
     }
 
     private void reconcile() {
-        if (announcing == (running && ready)) {
+        if (services.isEmpty() || announcing == (running && ready)) {
             return;
         }
         announcing = running && ready;
-        for (NodeName service : services) {
-            try {
-                if (announcing) {
-                    peer.announce(service.text());
-                } else {
-                    peer.withdraw(service.text());
-                }
-            } catch (IOException e) {
-                LOGGER.log(
-                        System.Logger.Level.WARNING,
-                        "The {0} of service {1} is pending: {2}",
-                        announcing ? "announcement" : "withdrawal",
-                        service,
-                        e.getMessage());
+        String[] names = services.stream().map(NodeName::text).toArray(String[]::new);
+        try {
+            if (announcing) {
+                peer.announce(names);
+            } else {
+                peer.withdraw(names);
             }
+        } catch (IOException e) {
+            LOGGER.log(System.Logger.Level.WARNING, "Continuing although {0}", e.getMessage());
         }
     }
 }

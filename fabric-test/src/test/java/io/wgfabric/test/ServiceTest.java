@@ -7,9 +7,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.peer.FabricPeer;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.net.UnknownHostException;
 import java.util.Set;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -25,8 +31,9 @@ class ServiceTest extends ClusterTestBase {
     }
 
     @Test
-    void nameFollowsAnnouncements() throws IOException {
+    void nameFollowsAnnouncements() throws Exception {
         fabric.addService("web", "web");
+        fabric.addService("shop", "web");
         FabricPeer.Builder settings = web(CreateTokenRequest.builder().tags("web"));
         FabricPeer first = fabric.addPeer(settings);
         FabricPeer second = fabric.addPeer("other", "web");
@@ -36,22 +43,36 @@ class ServiceTest extends ClusterTestBase {
         assertThrows(UnknownHostException.class, () -> db.resolve("web"));
 
         first.announce("web");
-        second.announce("web");
+        second.announce("shop", "web");
         assertReplicas(first, second);
         try (ServerSocket server = second.listen(80)) {
             for (int i = 0; i < 10; i++) {
                 db.connect("web", server.getLocalPort()).close();
+            }
+            for (InetAddress resolved : db.resolve("web")) {
+                try (Socket socket = db.socketFactory().createSocket()) {
+                    socket.connect(new InetSocketAddress(resolved, server.getLocalPort()));
+                }
             }
         }
         first.close();
         assertReplicas(second);
 
         FabricPeer restarted = fabric.addPeer(settings);
-        second.withdraw("web");
+        second.withdraw("shop", "web");
         assertThrows(UnknownHostException.class, () -> db.resolve("web"));
         restarted.announce("web");
         fabric.stopManager();
-        assertThrows(IOException.class, () -> restarted.withdraw("web"));
+        var withdrawal = new FutureTask<>(() -> {
+            restarted.withdraw("web");
+            return true;
+        });
+        new Thread(withdrawal).start();
+        assertThrows(TimeoutException.class, () -> withdrawal.get(500, TimeUnit.MILLISECONDS));
         assertReplicas(restarted);
+        fabric.startManager();
+        assertTrue(withdrawal.get());
+        fabric.awaitApplied();
+        assertThrows(UnknownHostException.class, () -> db.resolve("web"));
     }
 }

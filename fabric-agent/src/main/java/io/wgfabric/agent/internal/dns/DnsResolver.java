@@ -201,20 +201,21 @@ final class DnsResolver {
                     ? completedFuture(reply(query, Rcode.REFUSED, List.of()))
                     : forward(query, servers, UPSTREAM_TIMEOUT, client);
         }
-        return resolveInCluster(query, localZone, client)
+        return resolveInCluster(query, localZone, client, config.addresses())
                 .thenCompose(response -> response.getRcode() == Rcode.NOERROR || upstream.isEmpty()
                         ? completedFuture(response)
                         : forward(query, upstream, UPSTREAM_TIMEOUT, client));
     }
 
     /** Resolves a cluster name. A spoke knows neither the other spokes nor the access policy, so it may ask a hub. */
-    private CompletableFuture<Message> resolveInCluster(Message query, DnsZone localZone, DnsClient client) {
+    private CompletableFuture<Message> resolveInCluster(
+            Message query, DnsZone localZone, DnsClient client, List<Address> own) {
         Record question = query.getQuestion();
         boolean hubKnowsMore = localZone.isOfSpoke() && localZone.owns(question.getName());
         if (hubKnowsMore && client.kind() == DnsClient.Kind.SUBNET_HOST) {
             return askHubs(query, localZone, client, client.address());
         }
-        List<Record> records = localZone.find(question.getName(), question.getType(), client);
+        List<Record> records = localZone.find(question.getName(), question.getType(), client, own);
         Message local =
                 records == null ? reply(query, Rcode.NXDOMAIN, List.of()) : reply(query, Rcode.NOERROR, records);
         if (!hubKnowsMore

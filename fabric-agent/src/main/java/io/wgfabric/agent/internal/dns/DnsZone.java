@@ -39,7 +39,7 @@ final class DnsZone {
     private static final int MAX_STRING_LENGTH = 255;
 
     /** The most replicas in one answer, so that it fits a UDP response of 512 bytes. */
-    private static final int MAX_REPLICAS = 8;
+    static final int MAX_REPLICAS = 8;
 
     private static final Name ARPA = absolute("arpa");
 
@@ -151,8 +151,10 @@ final class DnsZone {
     /**
      * Looks up DNS records by name and type (RFC 1034 section 4.3.2). Returns null if the name does not exist. A node
      * that the client may not see is treated like one that does not exist, and so are the records that refer to it.
+     *
+     * @param own this node's overlay addresses
      */
-    @Nullable List<Record> find(Name name, int type, DnsClient client) {
+    @Nullable List<Record> find(Name name, int type, DnsClient client, List<Address> own) {
         Name owner = ownerOf(name);
         if (!isVisible(owner, client)) {
             return emptyIfNonTerminal(name);
@@ -174,13 +176,16 @@ final class DnsZone {
                 .filter(record -> record.getType() == type)
                 .map(record -> record.withName(name))
                 .toList();
-        return services.contains(owner) ? sample(answer) : answer;
+        return services.contains(owner) ? sample(answer, client.isLocal() ? own : List.of()) : answer;
     }
 
-    /** Returns replicas in random order, which spreads the clients over them. */
-    private static List<Record> sample(List<Record> replicas) {
+    /** Returns replicas in random order, which spreads the clients over them, but the reachable ones first. */
+    private List<Record> sample(List<Record> replicas, List<Address> client) {
         List<Record> shuffled = new ArrayList<>(replicas);
         Collections.shuffle(shuffled, ThreadLocalRandom.current());
+        shuffled.sort(Comparator.comparing(
+                record -> Objects.requireNonNull(nodesByAddress.get(Address.of(record.rdataToWireCanonical()))),
+                OverlayNames.reachableFirst(netmap, client.isEmpty() ? null : nodesByAddress.get(client.get(0)))));
         return shuffled.stream().limit(MAX_REPLICAS).toList();
     }
 

@@ -32,6 +32,9 @@ import org.xbill.DNS.Type;
  * a dot is always in the cluster domain. Thread-safe.
  */
 public final class InProcessResolver {
+    /** The most addresses of each family that are returned for a service. */
+    public static final int MAX_REPLICAS = DnsZone.MAX_REPLICAS;
+
     /** The first query to a server may have to wake a tunnel. */
     private static final int ATTEMPTS = 3;
 

@@ -5,6 +5,7 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.DnsRecord;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -12,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Selects the names and addresses of a netmap that the hosts file and the DNS server publish. */
 final class OverlayNames {
@@ -36,9 +38,14 @@ final class OverlayNames {
         }
         // A spoke does not know all replicas, so it leaves services to the DNS servers of the hubs.
         if (netmap.spoke() == null) {
+            Member self = netmap.members().stream()
+                    .filter(member -> !Collections.disjoint(member.addresses(), client))
+                    .findFirst()
+                    .orElse(null);
             // Programs use the first entry, so each client gets an order of its own.
-            Comparator<Member> order = Comparator.comparingLong(
-                    replica -> new SplittableRandom((client + " " + replica.id()).hashCode()).nextLong());
+            Comparator<Member> order = reachableFirst(netmap, self)
+                    .thenComparingLong(
+                            replica -> new SplittableRandom((client + " " + replica.id()).hashCode()).nextLong());
             for (Member replica : netmap.replicas().stream().sorted(order).toList()) {
                 replica.services()
                         .forEach(service -> names.merge(service.text(), replica.addresses(), OverlayNames::concat));
@@ -46,6 +53,12 @@ final class OverlayNames {
         }
         names.replaceAll((name, addresses) -> usable(netmap, addresses, client));
         return names;
+    }
+
+    /** Orders replicas for a node, which also sees nodes that it may not reach. All are equal for an unknown node. */
+    static Comparator<Member> reachableFirst(Netmap netmap, @Nullable Member client) {
+        return Comparator.comparing(replica ->
+                client != null && !replica.equals(client) && !netmap.allowsAnyPort(client.flowEndpoint(), replica));
     }
 
     private static List<Address> concat(List<Address> first, List<Address> second) {

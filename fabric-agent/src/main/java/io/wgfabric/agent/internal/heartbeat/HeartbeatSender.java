@@ -19,10 +19,16 @@ public final class HeartbeatSender {
     private final ControlPlaneClient client;
     private final IdleHeartbeatSuppressor suppressor;
     private boolean hasFailed;
+    private boolean isReplica;
 
     public HeartbeatSender(ControlPlaneClient client, IdleHeartbeatSuppressor suppressor) {
         this.client = client;
         this.suppressor = suppressor;
+    }
+
+    /** Returns whether a manager accepted an announcement in the last heartbeat that it answered. */
+    boolean isReplica() {
+        return isReplica;
     }
 
     /** Returns whether a new watch stream needs a heartbeat at once, because its manager may lack a recent one. */
@@ -45,7 +51,7 @@ public final class HeartbeatSender {
         Heartbeat heartbeat = status.toBuilder().sparseProbes(asksForSparse).build();
         ControlPlaneException outage = client.streamConnectFailure();
         // A router or replica that missed a few heartbeats would lose its traffic, and there are few of them.
-        boolean canWait = !heartbeat.canFailOver();
+        boolean canWait = heartbeat.forwarding() == null && !isReplica;
         if (outage != null && canWait) {
             throw outage;
         }
@@ -71,6 +77,7 @@ public final class HeartbeatSender {
             }
         }
         hasFailed = false;
+        isReplica = Boolean.TRUE.equals(response.replica());
         client.setClusterSize(Objects.requireNonNullElse(response.clusterSize(), 0));
         if (response.probed() && idleStatus != null) {
             suppressor.enterIdle(stream, idleStatus, quiet);

@@ -5,10 +5,12 @@ import io.wgfabric.agent.internal.system.DaemonThreads;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
+import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import io.wgfabric.protocol.internal.wire.ReplicaStatus;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.ExecutionException;
@@ -16,6 +18,8 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Announces and withdraws this node's services, and waits until clients know of it. Every heartbeat carries the
@@ -28,6 +32,7 @@ public final class ServiceAnnouncer {
     private static final Duration ROLLOUT_TIMEOUT = Duration.ofSeconds(3);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
     private final Announcements announcements;
     private final ControlPlaneClient client;
@@ -39,38 +44,41 @@ public final class ServiceAnnouncer {
         this.reporter = reporter;
     }
 
-    public void announce(NodeName service) throws IOException {
-        announcements.add(service);
-        confirm(service, /* listed= */ true);
+    public void announce(List<NodeName> services) throws IOException {
+        announcements.addAll(services);
+        confirm(services, /* listed= */ true, /* mayBeListedSoon= */ false);
     }
 
-    public void withdraw(NodeName service) throws IOException {
-        announcements.removeAll(List.of(service));
-        confirm(service, /* listed= */ false);
+    public void withdraw(List<NodeName> services) throws IOException {
+        boolean mayBeListedSoon = announcements.services().stream()
+                .anyMatch(service ->
+                        services.contains(service) && !reporter.listedServices().contains(service));
+        announcements.removeAll(services);
+        confirm(services, /* listed= */ false, mayBeListedSoon);
     }
 
+    /** Also waits for earlier withdrawals that are still pending. */
     public void withdrawAll() throws IOException {
-        List<NodeName> services = announcements.services();
-        if (!services.isEmpty()) {
-            announcements.removeAll(services);
-            // One command removes them all, so it is enough to wait for one that is listed.
-            confirm(reporter.listedServices().stream().findFirst().orElse(services.get(0)), /* listed= */ false);
-        }
+        withdraw(Stream.concat(announcements.services().stream(), reporter.listedServices().stream())
+                .distinct()
+                .toList());
     }
 
     /** Waits on another thread, because one request can take longer than the timeout if no manager responds. */
-    private void confirm(NodeName service, boolean listed) throws IOException {
-        String subject = (listed ? "the announcement" : "the withdrawal") + " of service " + service + " is pending: ";
-        var confirmation = new FutureTask<>(() -> poll(service, listed));
+    private void confirm(List<NodeName> services, boolean listed, boolean mayBeListedSoon) throws IOException {
+        if (services.isEmpty()) {
+            return;
+        }
+        String subject = describePending(services, listed);
+        var confirmation = new FutureTask<>(() -> pollWithRetry(services, listed, mayBeListedSoon));
         try {
-            reporter.reportNow();
             DaemonThreads.create(confirmation, "fabric-announce").start();
-            if (!confirmation.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
-                throw new IOException(
-                        subject + "the service does not exist, or this node lacks its tag; see 'fabric service list'");
+            List<NodeName> ineligible = confirmation.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+            if (!ineligible.isEmpty()) {
+                throw new IOException(describePending(ineligible, listed)
+                        + "the service does not exist, or this node lacks its tag; see 'fabric service list'");
             }
-        } catch (RejectedExecutionException e) {
-            throw new IOException(subject + "the agent has stopped", e);
+
         } catch (ExecutionException e) {
             throw new IOException(subject + Objects.requireNonNull(e.getCause()).getMessage(), e);
         } catch (TimeoutException e) {
@@ -85,22 +93,58 @@ public final class ServiceAnnouncer {
         }
     }
 
-    /** Returns false if this node is to be listed, but is not eligible. */
-    private boolean poll(NodeName service, boolean listed) throws InterruptedException {
-        String path = "/v1/services/" + service + "/replica";
-        ControlPlaneClient managers = client.preferringStreamManager();
-        long uncommittedAt = System.nanoTime();
+    /** Returns the start of an error message. */
+    private static String describePending(List<NodeName> services, boolean listed) {
+        return (listed ? "the announcement" : "the withdrawal") + " of service "
+                + services.stream().map(NodeName::text).collect(Collectors.joining(", ")) + " is pending: ";
+    }
+
+    private List<NodeName> pollWithRetry(List<NodeName> services, boolean listed, boolean mayBeListedSoon)
+            throws IOException, InterruptedException, ExecutionException {
         while (true) {
-            ReplicaStatus status = managers.call("GET", path, null, ReplicaStatus.class, Timing.RESPONSE_TIMEOUT);
-            if (listed && !status.eligible()) {
-                return false;
+            try {
+                reporter.reportAndWait();
+                return poll(services, listed, mayBeListedSoon);
+            } catch (RejectedExecutionException e) {
+                throw new IOException("the agent has stopped", e);
+            } catch (ControlPlaneException e) {
+                if (e.isRejection()) {
+                    throw e;
+                }
+                Thread.sleep(Math.max(RETRY_DELAY.toMillis(), e.retryAfter().toMillis()));
             }
-            if (status.listed() != listed) {
-                uncommittedAt = System.nanoTime();
-            } else if (status.applied() || System.nanoTime() - uncommittedAt >= ROLLOUT_TIMEOUT.toNanos()) {
-                return true;
-            }
-            Thread.sleep(POLL_INTERVAL.toMillis());
         }
+    }
+
+    /**
+     * Returns the services for which this node is to be listed, but is not eligible.
+     *
+     * @param mayBeListedSoon whether the leader may still act on an earlier heartbeat. A withdrawal then has to hold
+     *     for the whole {@link #ROLLOUT_TIMEOUT}, in which the leader learns of it
+     */
+    private List<NodeName> poll(List<NodeName> services, boolean listed, boolean mayBeListedSoon)
+            throws InterruptedException {
+        ControlPlaneClient managers = client.preferringStreamManager();
+        List<NodeName> ineligible = new ArrayList<>();
+        // One command changes all services, so they share the time for its rollout.
+        long uncommittedAt = System.nanoTime();
+        for (NodeName service : services) {
+            String path = "/v1/services/" + service + "/replica";
+            while (true) {
+                ReplicaStatus status = managers.call("GET", path, null, ReplicaStatus.class, Timing.RESPONSE_TIMEOUT);
+                if (listed && !status.eligible()) {
+                    ineligible.add(service);
+                    break;
+                }
+                boolean isFinal = status.applied() && !(mayBeListedSoon && status.eligible());
+                if (status.listed() != listed) {
+                    uncommittedAt = System.nanoTime();
+                } else if (isFinal || System.nanoTime() - uncommittedAt >= ROLLOUT_TIMEOUT.toNanos()) {
+                    break;
+                }
+                Thread.sleep(POLL_INTERVAL.toMillis());
+            }
+        }
+        return ineligible;
     }
 }

@@ -41,6 +41,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
@@ -178,8 +179,24 @@ public final class StatusReporter {
     }
 
     /** Sends a heartbeat without waiting for the next interval. */
-    void reportNow() {
+    private void reportNow() {
         executor.execute(() -> attempt(this::send));
+    }
+
+    /** Like {@link #reportNow}, but blocks, and throws {@link ControlPlaneException} if no manager accepts it. */
+    void reportAndWait() throws InterruptedException, ExecutionException {
+        try {
+            executor.submit(() -> {
+                        send();
+                        scheduleFailoverHeartbeat();
+                    })
+                    .get();
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof ControlPlaneException failure) {
+                throw failure;
+            }
+            throw e;
+        }
     }
 
     /** Returns the services of which the netmap lists this node as a replica. */
@@ -190,9 +207,7 @@ public final class StatusReporter {
 
     /** Returns whether this node sends heartbeats at the interval for failover. */
     private boolean canFailOver() {
-        return monitoring != null
-                || !announcements.services().isEmpty()
-                || !listedServices().isEmpty();
+        return monitoring != null || sender.isReplica() || !listedServices().isEmpty();
     }
 
     public DataPlaneHealth health() {
@@ -376,6 +391,10 @@ public final class StatusReporter {
         } catch (RuntimeException | IOException e) {
             LOGGER.log(Level.WARNING, "Heartbeat failed unexpectedly", e);
         }
+        scheduleFailoverHeartbeat();
+    }
+
+    private void scheduleFailoverHeartbeat() {
         if (canFailOver() && !receiver.isExcluded()) {
             scheduleHeartbeat(receiver.timing().failoverHeartbeatInterval());
         }
@@ -425,10 +444,10 @@ public final class StatusReporter {
         signIn = current;
     }
 
-    /** Returns whether this node may skip heartbeats. */
+    /** Returns whether this node may skip heartbeats. A pending announcement takes effect only through one. */
     private boolean canIdle() {
         Netmap.Member self = receiver.self();
-        return self != null && !canFailOver() && !gateway.isMissingKeys();
+        return self != null && !canFailOver() && announcements.services().isEmpty() && !gateway.isMissingKeys();
     }
 
     /** Builds a heartbeat without the traffic counters and tunnel reports. Used to detect status changes. */

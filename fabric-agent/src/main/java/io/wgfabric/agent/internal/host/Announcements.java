@@ -30,10 +30,10 @@ public final class Announcements {
         return services;
     }
 
-    /** Adds a service. Idempotent. */
-    public synchronized void add(NodeName service) throws IOException {
+    /** Adds all of the services, or none. Idempotent. */
+    public synchronized void addAll(List<NodeName> added) throws IOException {
         List<NodeName> updated =
-                Stream.concat(services.stream(), Stream.of(service)).distinct().toList();
+                Stream.concat(services.stream(), added.stream()).distinct().toList();
         if (updated.size() > ClusterLimits.MAX_SERVICES_PER_NODE) {
             throw new IOException("a node can announce at most " + ClusterLimits.MAX_SERVICES_PER_NODE
                     + " services; withdraw one of " + services);

@@ -11,6 +11,7 @@ import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -52,11 +53,11 @@ public final class AgentApi {
             return Optional.of("");
         });
         server.register(LocalApiMethod.ANNOUNCE_SERVICE, (service, connection) -> {
-            agent.services().announce(new NodeName(service));
+            agent.services().announce(List.of(new NodeName(service)));
             return Optional.of("");
         });
         server.register(LocalApiMethod.WITHDRAW_SERVICE, (service, connection) -> {
-            agent.services().withdraw(new NodeName(service));
+            agent.services().withdraw(List.of(new NodeName(service)));
             return Optional.of("");
         });
         server.register(LocalApiMethod.GET_AGENT_STATE, (argument, connection) -> json(agent.state()));

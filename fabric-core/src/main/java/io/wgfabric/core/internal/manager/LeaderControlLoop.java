@@ -51,14 +51,13 @@ public final class LeaderControlLoop {
 
     /**
      * Returns whether nodes need to send heartbeats more often. True during a key rotation, and whenever the cluster
-     * has a subnet router, gateway or service that could fail over.
+     * has a subnet router or gateway that could fail over.
      */
     public static boolean needsFastHeartbeats(FabricStateView view) {
-        return ServiceReplicaController.hasServices(view)
-                || view.nodes().stream()
-                        .anyMatch(node -> node.rotation() != null
-                                || node.isGateway()
-                                || !node.routing().approved().isEmpty());
+        return view.nodes().stream()
+                .anyMatch(node -> node.rotation() != null
+                        || node.isGateway()
+                        || !node.routing().approved().isEmpty());
     }
 
     /** Runs each controller once if this manager is the Raft leader. Never blocks on the network. */

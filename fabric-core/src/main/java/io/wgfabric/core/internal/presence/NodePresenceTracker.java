@@ -301,6 +301,13 @@ public final class NodePresenceTracker {
                 && overloads.covers(silentSince(node).plus(timing.longestDeadline(clusterSize)), clock.instant());
     }
 
+    /** Returns whether another node may take this one's place. That is final, so a failover deadline is too short. */
+    public boolean isReplaceable(NodeId node) {
+        return isSilent(node)
+                && silence(node).compareTo(timing.offlineAfter().plus(Timing.slack(clusterSize))) >= 0
+                && !mayBeShed(node);
+    }
+
     /** Records that this manager delays or sheds new connections. The other managers learn of it by gossip. */
     public void recordOverload(boolean shedding) {
         extendOverload(clock.instant(), shedding);

@@ -87,7 +87,7 @@ public final class DefaultEmbeddedFabric implements EmbeddedFabric {
         NetmapPublisher netmaps = NetmapPublisher.of(fabric, keyring);
         RejectedRequestAuditor rejections = new RejectedRequestAuditor();
         NodeJoinService admission = new NodeJoinService(
-                fabric, keyring, netmaps, rejections, view -> sealingKey, fabric.clock(), node -> false);
+                fabric, keyring, netmaps, rejections, view -> sealingKey, fabric.clock(), /* presence= */ null);
         return new DefaultEmbeddedFabric(fabric, keyring, netmaps, rejections, admission);
     }
 

@@ -25,7 +25,9 @@ import io.wgfabric.core.internal.command.InternalCommand.JoinNode;
 import io.wgfabric.core.internal.manager.ClusterKeyring;
 import io.wgfabric.core.internal.manager.NetmapPublisher;
 import io.wgfabric.core.internal.manager.RejectedRequestAuditor;
+import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
+import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
 import io.wgfabric.protocol.internal.crypto.JoinToken;
@@ -37,6 +39,7 @@ import io.wgfabric.protocol.internal.wire.JoinResponse;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.security.PublicKey;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
@@ -44,8 +47,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -59,14 +62,17 @@ public final class NodeJoinService {
     /** The source address that the audit log shows for a join from within this process. */
     private static final String LOCAL_ADDRESS = "127.0.0.1";
 
+    private static final Executor NEXT_POLL = CompletableFuture.delayedExecutor(500, TimeUnit.MILLISECONDS);
+
     private final FabricStateReplica fabric;
     private final ClusterKeyring keyring;
     private final NetmapPublisher netmaps;
     private final RejectedRequestAuditor rejections;
     private final Function<FabricStateView, Bytes> sealingKey;
     private final InstantSource clock;
-    private final Predicate<NodeId> isSilent;
+    private final @Nullable NodePresenceTracker presence;
 
+    /** @param presence null if nodes send no heartbeats, so that none is ever replaced */
     public NodeJoinService(
             FabricStateReplica fabric,
             ClusterKeyring keyring,
@@ -74,14 +80,14 @@ public final class NodeJoinService {
             RejectedRequestAuditor rejections,
             Function<FabricStateView, Bytes> sealingKey,
             InstantSource clock,
-            Predicate<NodeId> isSilent) {
+            @Nullable NodePresenceTracker presence) {
         this.fabric = fabric;
         this.keyring = keyring;
         this.netmaps = netmaps;
         this.rejections = rejections;
         this.sealingKey = sealingKey;
         this.clock = clock;
-        this.isSilent = isSilent;
+        this.presence = presence;
     }
 
     /**
@@ -120,8 +126,10 @@ public final class NodeJoinService {
                 request.endpoints(),
                 request.services());
         Actor actor = new Actor(Actor.Kind.TOKEN, token.id().text(), remoteAddress);
-        return removePredecessor(actor, requestId, command)
-                .thenCompose(
+        CompletionStage<Void> vacated = presence == null
+                ? CompletableFuture.completedFuture(null)
+                : replacePredecessor(actor, requestId, command, presence, presence.now());
+        return vacated.thenCompose(
                         ignored -> admit(actor, requestId, command, () -> commit(actor, requestId, command, tlsKey)))
                 .whenComplete((response, failure) -> logResult(actor, requestId, response, failure));
     }
@@ -174,32 +182,59 @@ public final class NodeJoinService {
 
     /**
      * Removes the old ephemeral node that a joining node replaces. An example is a killed container that restarts with
-     * the same token and name. The old node must be offline, so that a token holder cannot evict live nodes that used
-     * the same token. It also stays if the token is unusable or does not grant the name.
+     * the same token and name. A token holder must not evict live nodes, so this waits until the old node either shows
+     * a sign of life or misses its deadline. A replica of a service does not wait, because any name suits it.
      */
-    private CompletionStage<Void> removePredecessor(Actor actor, RequestId requestId, JoinNode command) {
-        Node predecessor = Optional.ofNullable(command.token())
-                .flatMap(fabric.view()::token)
-                .map(Token::name)
+    private CompletionStage<Void> replacePredecessor(
+            Actor actor, RequestId requestId, JoinNode command, NodePresenceTracker tracker, Instant start) {
+        FabricStateView view = fabric.view();
+        Token token = Optional.ofNullable(command.token()).flatMap(view::token).orElse(null);
+        if (token == null || !token.isUsableAt(fabric.time()) || isRetry(command)) {
+            return CompletableFuture.completedFuture(null);
+        }
+        NodeId predecessor = Optional.ofNullable(token.name())
                 .or(() -> Optional.ofNullable(command.name()))
-                .flatMap(fabric.view()::node)
-                .filter(node -> node.ephemeral()
-                        && Objects.equals(node.token(), command.token())
-                        && !node.isQuarantined()
-                        && isSilent.test(node.id()))
+                .flatMap(view::node)
+                .filter(node -> node.ephemeral() && token.id().equals(node.token()) && !node.isQuarantined())
+                .map(Node::id)
                 .orElse(null);
         if (predecessor == null) {
             return CompletableFuture.completedFuture(null);
         }
-        RequestId request = new RequestId("succeeded:" + predecessor.id());
-        RemoveNode remove = new RemoveNode(predecessor.id(), MessageCode.EPHEMERAL_NODE_REPLACED.with());
+        if (tracker.isReplaceable(predecessor)) {
+            return removeIfAdmissible(actor, requestId, command, predecessor);
+        }
+        boolean isReplica = token.name() == null
+                && token.tags().stream()
+                        .anyMatch(view.cluster().orElseThrow().dns().services()::containsValue);
+        boolean isAlive = tracker.last(predecessor)
+                .filter(last -> last.at().isAfter(start))
+                .isPresent();
+        Instant deadline = start.plus(
+                        tracker.timing().longestDeadline(view.nodes().size()))
+                .plus(Timing.GOSSIP_INTERVAL);
+        return isReplica || isAlive || tracker.now().isAfter(deadline)
+                ? CompletableFuture.completedFuture(null)
+                : CompletableFuture.runAsync(() -> {}, NEXT_POLL)
+                        .thenCompose(ignored -> replacePredecessor(actor, requestId, command, tracker, start));
+    }
+
+    private boolean isRetry(JoinNode command) {
+        FabricStateView view = fabric.view();
+        return view.node(command.node()).isPresent()
+                || view.removedNode(command.node()).isPresent();
+    }
+
+    /** Removes a predecessor, unless the join would be rejected even without it. */
+    private CompletionStage<Void> removeIfAdmissible(
+            Actor actor, RequestId requestId, JoinNode command, NodeId predecessor) {
+        RequestId request = new RequestId("succeeded:" + predecessor);
+        RemoveNode remove = new RemoveNode(predecessor, MessageCode.EPHEMERAL_NODE_REPLACED.with());
         return fabric.dryRun(actor, requestId, command).thenCompose(dryRun -> {
-            boolean isRetry = fabric.view().node(command.node()).isPresent()
-                    || fabric.view().removedNode(command.node()).isPresent();
             boolean failsAnyway = dryRun instanceof CommandOutcome.Rejected rejected
                     && rejected.rejection().reason() != Reason.NAME_TAKEN
                     && rejected.rejection().reason() != Reason.POOL_EXHAUSTED;
-            return isRetry || failsAnyway
+            return isRetry(command) || failsAnyway
                     ? CompletableFuture.completedFuture(null)
                     : fabric.submit(Actor.system("admission"), request, remove).thenApply(outcome -> null);
         });

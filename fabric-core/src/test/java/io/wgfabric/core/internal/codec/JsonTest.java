@@ -65,9 +65,9 @@ class JsonTest {
                 .pendingHandshakes(List.of(GoldenFileFixtures.NODE))
                 .tunnels(List.of(TunnelStatus.direct(GoldenFileFixtures.NODE, 12L)))
                 .build());
-        values.add(new HeartbeatResponse(null, true, null, true, null));
+        values.add(new HeartbeatResponse(null, true, null, true, null, null));
         values.add(new HeartbeatResponse(
-                new HeartbeatResponse.MonitoringAssignment(List.of(), List.of()), false, null, null, null));
+                new HeartbeatResponse.MonitoringAssignment(List.of(), List.of()), false, null, null, null, null));
         values.add(new CertificateRequest(GoldenFileFixtures.bytes(5, 5)));
         values.add(new CertificateResponse(GoldenFileFixtures.bytes(5, 6), List.of(CA)));
         values.add(new PresharedKeyRequest(List.of(pair)));

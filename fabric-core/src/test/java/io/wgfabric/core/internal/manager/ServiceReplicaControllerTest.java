@@ -44,6 +44,7 @@ class ServiceReplicaControllerTest {
                 TestStateMachine.bootstrap("10.0.0.0/24"),
                 TestStateMachine.createOwnedToken(1, null, null, "app"),
                 TestStateMachine.joinNode(TokenId.of(1), 1, NodeRole.PEER),
+                TestStateMachine.joinNode(TokenId.of(1), 2, NodeRole.PEER),
                 new Command.SetService(ORDERS, "app"))) {
             TestStateMachine.submitTo(fabric, TestStateMachine.SYSTEM, "r" + revision(), command);
         }
@@ -69,6 +70,11 @@ class ServiceReplicaControllerTest {
         return isListedAfter(Duration.ZERO);
     }
 
+    private boolean isListedAfterSiblingReports() {
+        presence.recordHeartbeat(NodeId.of(2), announcing(ORDERS).build());
+        return isListedAfter(Duration.ZERO);
+    }
+
     private boolean isListedAfter(Duration silence) {
         now = now.plus(silence);
         controller.reconcile(fabric.view());
@@ -80,6 +86,7 @@ class ServiceReplicaControllerTest {
         assertFalse(isListedAfter(announcing()));
         assertTrue(isListedAfter(announcing(ORDERS)));
         assertTrue(isListedAfter(Duration.ofSeconds(5)));
+        assertTrue(isListedAfterSiblingReports());
         assertFalse(isListedAfter(Duration.ofSeconds(1)));
         assertTrue(isListedAfter(announcing(ORDERS)));
         assertFalse(isListedAfter(announcing(ORDERS).failure("no interface")));
@@ -90,7 +97,23 @@ class ServiceReplicaControllerTest {
         assertTrue(isListedAfter(announcing(ORDERS)));
         startManager();
         assertTrue(isListedAfter(Duration.ofHours(1)));
-        assertFalse(isListedAfter(Timing.DEFAULT.offlineAfter()));
+        assertTrue(isListedAfterSiblingReports());
+        now = now.plus(Timing.DEFAULT.offlineAfter());
+        assertFalse(isListedAfterSiblingReports());
+    }
+
+    @Test
+    void replicasThatFallSilentTogetherStayListed() {
+        assertTrue(isListedAfter(announcing(ORDERS)));
+        now = now.plusSeconds(2);
+        assertTrue(isListedAfterSiblingReports());
+
+        for (int i = 0; i < 60; i++) {
+            assertTrue(isListedAfter(Duration.ofSeconds(1)));
+        }
+
+        assertFalse(isListedAfterSiblingReports());
+        assertFalse(isListedAfter(Duration.ofMinutes(1)), "a silent node is not added");
     }
 
     @Test

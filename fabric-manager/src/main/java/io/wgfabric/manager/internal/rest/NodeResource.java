@@ -12,6 +12,7 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.DnsSettings;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.api.internal.state.Node;
@@ -49,6 +50,7 @@ import io.wgfabric.protocol.internal.wire.UpdateEndpointsRequest;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -138,11 +140,13 @@ final class NodeResource {
         HeartbeatResponse.MonitoringAssignment monitoring = null;
         boolean probed = false;
         boolean isSparse = false;
+        boolean isReplica = false;
 
         if (exchange.caller() instanceof ApiCallerIdentity.Member member) {
             NodeId node = member.node().id();
 
-            Heartbeat received = exchange.parseBody(Heartbeat.class);
+            Heartbeat received = withEligibleServices(member.node(), exchange.parseBody(Heartbeat.class));
+            isReplica = received.services() != null;
             // Other nodes depend on managers, hubs and routers, so their failure must be noticed soon.
             Heartbeat heartbeat = member.node().isRouter() || RouteFailoverPlanner.mayNeedMonitoring(member.node())
                     ? received.toBuilder().sparseProbes(false).build()
@@ -185,7 +189,8 @@ final class NodeResource {
                         probed,
                         context.fabric().view().nodes().size(),
                         isSparse ? true : null,
-                        signInStatus(exchange.caller())));
+                        signInStatus(exchange.caller()),
+                        isReplica ? true : null));
     }
 
     private HeartbeatResponse.@Nullable SignInStatus signInStatus(ApiCallerIdentity caller) {
@@ -221,6 +226,20 @@ final class NodeResource {
                     .recordHeartbeat(member.node().id(), member.actor().remoteAddress(), failed);
             throw new ProblemDetailsException(400, ApiProblemType.AGENT_TOO_OLD, reason);
         });
+    }
+
+    /** Drops the announcements that can have no effect, so that they do not shorten the node's deadline. */
+    private Heartbeat withEligibleServices(Node node, Heartbeat heartbeat) {
+        List<NodeName> announced = heartbeat.services();
+        if (announced == null) {
+            return heartbeat;
+        }
+        DnsSettings dns = context.fabric().view().cluster().orElseThrow().dns();
+        return heartbeat.toBuilder()
+                .services(announced.stream()
+                        .filter(service -> dns.isEligible(node, service))
+                        .toList())
+                .build();
     }
 
     void publishKey(RestExchange exchange) {

@@ -190,8 +190,8 @@ public final class ManagerServer implements AutoCloseable {
                 new NodePresenceTracker(new MonotonicClock(environment.clock()), environment.timing());
         fabric.onDatagram(presence::onGossip);
         Function<FabricStateView, Bytes> sealingKey = sealingKeyUpdater::keyFor;
-        NodeJoinService admission = new NodeJoinService(
-                fabric, keyring, netmaps, rejections, sealingKey, fabric.clock(), presence::isSilent);
+        NodeJoinService admission =
+                new NodeJoinService(fabric, keyring, netmaps, rejections, sealingKey, fabric.clock(), presence);
         RestApiDependencies context = new RestApiDependencies(
                 fabric,
                 keyring,

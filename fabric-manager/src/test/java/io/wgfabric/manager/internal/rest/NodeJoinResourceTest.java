@@ -4,14 +4,18 @@ import static io.wgfabric.manager.internal.rest.TestResponse.assertProblem;
 import static io.wgfabric.manager.internal.rest.TestResponse.assertStatus;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.internal.command.Command.RevokeToken;
@@ -24,16 +28,21 @@ import io.wgfabric.protocol.internal.crypto.KeyPairs;
 import io.wgfabric.protocol.internal.crypto.TrustBundle;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.NetmapVerifier;
+import io.wgfabric.protocol.internal.wire.Heartbeat;
 import io.wgfabric.protocol.internal.wire.JoinRequest;
 import io.wgfabric.protocol.internal.wire.JoinResponse;
 import java.security.KeyPair;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -70,8 +79,11 @@ class NodeJoinResourceTest extends ManagerTestBase {
 
     @Test
     void replicaGetsASuffixUnlessTheHolderOfItsNameIsOffline() throws Exception {
-        String token = ephemeralToken(CreateTokenRequest.builder());
+        addService("orders");
+        String token = ephemeralToken(CreateTokenRequest.builder().tags("orders"));
         assertEquals("web", joinedName(peerJoinRequest(token, "web")));
+        recordHeartbeatOfWeb();
+        manager.clock.advance(Timing.DEFAULT.failoverAfter());
         JoinRequest second = peerJoinRequest(token, "web");
         String suffixed = joinedName(second);
         assertTrue(suffixed.matches("web-\\w{6}"), suffixed);
@@ -84,16 +96,72 @@ class NodeJoinResourceTest extends ManagerTestBase {
     }
 
     @Test
-    void tokenForANameIsRejectedAtOnceUntilItsHolderIsOffline() throws Exception {
-        String token = ephemeralToken(CreateTokenRequest.builder().name(new NodeName("web")));
+    void restartedNodeWaitsForItsNameUnlessTheHolderIsAlive() throws Exception {
+        String token = ephemeralToken(CreateTokenRequest.builder());
         assertEquals("web", joinedName(peerJoinRequest(token, "web")));
 
-        TestResponse conflict = postJoin(peerJoinRequest(token, "web"));
+        var sibling = startJoin(token);
+        recordHeartbeatOfWeb();
+        assertTrue(sibling.get().text().startsWith("web-"));
 
-        assertStatus(409, conflict);
-        assertTrue(conflict.body().contains("give replicas a token without a name"), conflict.body());
+        var successor = startJoin(token);
         manager.clock.advance(Timing.DEFAULT.offlineAfter());
+        assertEquals("web", successor.get().text());
+    }
+
+    @Test
+    void tokenForANameWaitsForItUnlessTheHolderIsAlive() throws Exception {
+        addService("orders");
+        String token =
+                ephemeralToken(CreateTokenRequest.builder().tags("orders").name(new NodeName("web")));
         assertEquals("web", joinedName(peerJoinRequest(token, "web")));
+
+        var sibling = startJoin(token);
+        recordHeartbeatOfWeb();
+        String conflict = assertThrows(ExecutionException.class, sibling::get).toString();
+        assertTrue(conflict.contains("give replicas a token without a name"), conflict);
+
+        var successor = startJoin(token);
+        manager.clock.advance(Timing.DEFAULT.offlineAfter());
+        assertEquals("web", successor.get().text());
+    }
+
+    @Test
+    void ineligibleAnnouncementDoesNotMakeANodeAReplica() throws Exception {
+        TestResponse response = manager.clientFor(manager.join("web")).send("POST", "/v1/heartbeat", announcement());
+
+        assertStatus(200, response);
+        assertFalse(response.json().has("replica"));
+        assertEquals(Timing.DEFAULT.offlineAfter(), manager.context.presence().deadline(web()));
+    }
+
+    private void addService(String name) throws Exception {
+        assertStatus(200, manager.operatorClient().send("PUT", "/v1/services/" + name, Map.of("tag", name)));
+    }
+
+    /** Returns once the join has found the holder of its name. */
+    private CompletableFuture<NodeName> startJoin(String token) throws Exception {
+        return manager.context
+                .admission()
+                .join(peerJoinRequest(token, "web"), "192.0.2.1", Runnable::run)
+                .thenApply(response -> response.node().name())
+                .toCompletableFuture()
+                .orTimeout(10, TimeUnit.SECONDS);
+    }
+
+    private NodeId web() {
+        return manager.view().node(new NodeName("web")).orElseThrow().id();
+    }
+
+    private static Heartbeat announcement() {
+        return Heartbeat.builder(1, Revision.ZERO, Revision.ZERO, "1", "test")
+                .services(List.of(new NodeName("orders")))
+                .build();
+    }
+
+    private void recordHeartbeatOfWeb() {
+        manager.clock.advance(Duration.ofMillis(1));
+        manager.context.presence().recordHeartbeat(web(), announcement());
     }
 
     private String ephemeralToken(CreateTokenRequest.Builder token) {

@@ -123,7 +123,7 @@ final class TestManager implements AutoCloseable {
         RejectedRequestAuditor rejections = new RejectedRequestAuditor();
         NodePresenceTracker presence = new NodePresenceTracker(clock, Timing.DEFAULT);
         NodeJoinService admission =
-                new NodeJoinService(fabric, keyring, netmaps, rejections, currentKey, clock, presence::isSilent);
+                new NodeJoinService(fabric, keyring, netmaps, rejections, currentKey, clock, presence);
         context = new RestApiDependencies(
                 fabric,
                 keyring,

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** Creates the sockets of one userspace peer. They reach only the overlay, and never the host's network. Thread-safe. */
 public final class OverlaySockets {
@@ -104,14 +105,19 @@ public final class OverlaySockets {
 
     /**
      * Returns the addresses to try. A library may already have looked up the name in the host's DNS, where it can mean
-     * another machine, so its address is kept only if the cluster agrees.
+     * another machine, so its address is kept only if the cluster agrees. The others of its family follow, because
+     * they may be replicas of a service.
      */
     List<InetAddress> resolve(InetSocketAddress destination) throws IOException {
         netstack.requireOpen();
         List<InetAddress> addresses = resolver.resolve(destination.getHostString());
-        return !destination.isUnresolved() && addresses.contains(destination.getAddress())
-                ? List.of(destination.getAddress())
-                : addresses;
+        InetAddress chosen = destination.getAddress();
+        if (chosen == null || !addresses.contains(chosen)) {
+            return addresses;
+        }
+        return Stream.concat(Stream.of(chosen), addresses.stream().filter(chosen.getClass()::isInstance))
+                .distinct()
+                .toList();
     }
 
     void requireBindable(InetAddress address) throws SocketException {

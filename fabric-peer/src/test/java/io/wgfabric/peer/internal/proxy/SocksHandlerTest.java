@@ -5,7 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
+import java.net.InetAddress;
 import java.net.Socket;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -89,6 +91,34 @@ final class SocksHandlerTest extends ProxyTestBase {
                 HEX.formatHex(reply.getData(), 0, reply.getLength()));
         control.close();
         awaitSessions(0);
+    }
+
+    @Test
+    void datagramsStayWithAReplicaWhileItIsListed() throws IOException {
+        InetAddress other = InetAddress.getByName("127.0.0.2");
+        var answers = List.of(List.of(LOOPBACK, other), List.of(other, LOOPBACK), List.of(other))
+                .iterator();
+        var overlay = new HostSocketProvider() {
+            @Override
+            public List<InetAddress> resolve(String host) {
+                return answers.next();
+            }
+        };
+        List<InetAddress> sent = new ArrayList<>();
+        var socket = register(new DatagramSocket(ANY_PORT) {
+            @Override
+            public void send(DatagramPacket packet) {
+                sent.add(packet.getAddress());
+            }
+        });
+        var association = new UdpAssociation(overlay, socket, socket, LOOPBACK, 0);
+        byte[] request = HEX.parseHex("0000000301610050");
+
+        for (int i = 0; i < 3; i++) {
+            association.forwardRequest(new DatagramPacket(request, request.length, LOOPBACK, 1));
+        }
+
+        assertEquals(List.of(LOOPBACK, LOOPBACK, other), sent);
     }
 
     private static void sendDatagram(DatagramSocket socket, int relay, String hex) throws IOException {

@@ -18,13 +18,16 @@ import org.jspecify.annotations.Nullable;
  * @param sparse true if the manager has granted the sparse probes that the node asked for, and with them a longer
  *     deadline and heartbeat interval; otherwise null
  * @param signIn when the sign-in of the node's owner expires; null if the node does not expire
+ * @param replica true if the node is eligible for a service that it announces, and must therefore report at the
+ *     interval for failover; otherwise null
  */
 public record HeartbeatResponse(
         @Nullable MonitoringAssignment monitoring,
         boolean probed,
         @Nullable Integer clusterSize,
         @Nullable Boolean sparse,
-        @Nullable SignInStatus signIn) {
+        @Nullable SignInStatus signIn,
+        @Nullable Boolean replica) {
     /**
      * A manager's instruction to a node to monitor routes for failover. The node then sends a heartbeat with a {@link
      * Heartbeat.ForwardingReport} at the shorter interval for failover.
