@@ -170,8 +170,11 @@ public final class FabricPeer implements Closeable {
 
     /**
      * Returns whether a host belongs to the overlay, for a client that also uses the host's network. That holds for each
-     * name without a dot except {@code localhost}, the names in the cluster's domain and its private upstream domains,
-     * and the addresses in its pools and subnet routes. It does not block, and the host need not exist.
+     * name without a dot except {@code localhost}, the names in the cluster's domain, and the addresses in its pools.
+     * It does not block, and the host need not exist.
+     *
+     * <p>Subnet routes and private upstream domains do not count, because revoking one would move its traffic to the
+     * host's network. List such hosts in the client's configuration.
      */
     public boolean isOverlayHost(String host) {
         return node.isOverlayHost(host);

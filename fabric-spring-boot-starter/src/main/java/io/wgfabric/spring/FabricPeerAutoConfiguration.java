@@ -5,9 +5,11 @@ import java.io.File;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactoryInitializer;
+import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -15,9 +17,9 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.Condition;
 import org.springframework.context.annotation.ConditionContext;
 import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.ConfigurationCondition;
 import org.springframework.context.annotation.Import;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 import org.springframework.util.StringUtils;
@@ -80,13 +82,24 @@ public final class FabricPeerAutoConfiguration {
     }
 
     /** Also matches without any property, because a missing environment variable must not open a host port. */
-    static final class OnPeerEnabled implements Condition {
+    static final class OnPeerEnabled implements ConfigurationCondition {
+        @Override
+        public ConfigurationPhase getConfigurationPhase() {
+            return ConfigurationPhase.REGISTER_BEAN;
+        }
+
         @Override
         public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
             Binder binder = Binder.get(context.getEnvironment());
             return binder.bind("fabric.peer.enabled", Boolean.class)
-                    .orElseGet(() ->
-                            hasProperties(binder, "fabric.peer") || !FabricManagerProperties.isConfigured(binder));
+                    .orElseGet(() -> hasProperties(binder, "fabric.peer")
+                            || hasPeerBean(context)
+                            || !FabricManagerProperties.isConfigured(binder));
+        }
+
+        private static boolean hasPeerBean(ConditionContext context) {
+            ListableBeanFactory beans = Objects.requireNonNull(context.getBeanFactory());
+            return BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, FabricPeer.class, true, false).length > 0;
         }
 
         private static boolean hasProperties(Binder binder, String prefix) {

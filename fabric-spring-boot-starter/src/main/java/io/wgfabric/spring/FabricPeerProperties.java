@@ -4,6 +4,8 @@ import io.wgfabric.peer.FabricPeer;
 import java.io.File;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
@@ -61,12 +63,19 @@ record FabricPeerProperties(
             @DefaultValue("true") boolean http,
             @DefaultValue List<String> overlayHosts,
             @DefaultValue List<String> directHosts) {
-        boolean usesOverlay(FabricPeer peer, String host) {
-            return !matches(directHosts, host) && (matches(overlayHosts, host) || peer.isOverlayHost(host));
+        private static final Pattern LOOPBACK = Pattern.compile("(?i)localhost|127(\\.\\d+){3}|::1");
+
+        /** Asks the peer last, because the beans that it depends on may have clients too. */
+        boolean usesOverlay(Supplier<FabricPeer> peer, String host) {
+            String name = StringUtils.trimTrailingCharacter(StringUtils.deleteAny(host, "[]"), '.');
+            if (matches(directHosts, name)) {
+                return false;
+            }
+            return matches(overlayHosts, name)
+                    || (!LOOPBACK.matcher(name).matches() && peer.get().isOverlayHost(name));
         }
 
-        private static boolean matches(List<String> patterns, String host) {
-            String name = StringUtils.trimTrailingCharacter(host, '.');
+        private static boolean matches(List<String> patterns, String name) {
             return patterns.stream().anyMatch(pattern -> PatternMatchUtils.simpleMatchIgnoreCase(pattern, name));
         }
     }

@@ -9,7 +9,9 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.config.BeanPostProcessor;
@@ -50,8 +52,10 @@ final class OverlayHttpClientConfiguration {
     @Bean
     static BeanPostProcessor fabricHttpClientPostProcessor(BeanFactory beans) {
         Consumer<HttpClient.Builder> routing = client -> client.proxy(new RoutingProxySelector(
-                beans.getBean(FabricPeer.class),
-                beans.getBean(FabricPeerProperties.class).clients()));
+                () -> beans.getBean(FabricPeer.class),
+                beans.getBean(FabricPeerProperties.class).clients(),
+                // A builder has no getter for the application's selector.
+                client.build().proxy()));
         return new BeanPostProcessor() {
             @Override
             public Object postProcessAfterInitialization(Object bean, String name) {
@@ -71,19 +75,24 @@ final class OverlayHttpClientConfiguration {
         };
     }
 
-    /** Selects the peer's proxy for the overlay, and the JVM's proxy settings for other hosts. */
+    /** Selects the peer's proxy for the overlay, and the client's or the JVM's proxy settings for other hosts. */
     private static final class RoutingProxySelector extends ProxySelector {
-        private final FabricPeer peer;
+        private final Supplier<FabricPeer> peer;
         private final FabricPeerProperties.Clients clients;
+        private final Optional<ProxySelector> own;
 
-        RoutingProxySelector(FabricPeer peer, FabricPeerProperties.Clients clients) {
+        RoutingProxySelector(
+                Supplier<FabricPeer> peer, FabricPeerProperties.Clients clients, Optional<ProxySelector> own) {
             this.peer = peer;
             this.clients = clients;
+            this.own = own;
         }
 
         @Override
         public List<Proxy> select(URI uri) {
-            ProxySelector selector = clients.usesOverlay(peer, uri.getHost()) ? peer.proxySelector() : getDefault();
+            ProxySelector selector = clients.usesOverlay(peer, uri.getHost())
+                    ? peer.get().proxySelector()
+                    : own.orElseGet(ProxySelector::getDefault);
             return selector == null ? List.of(Proxy.NO_PROXY) : selector.select(uri);
         }
 

@@ -9,6 +9,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.wgfabric.api.net.DnsUpstream;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.command.InternalCommand;
+import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
 import io.wgfabric.peer.ExposedPort;
 import io.wgfabric.peer.FabricPeer;
 import io.wgfabric.test.TestFabric;
@@ -16,6 +23,7 @@ import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ProxySelector;
 import java.net.Socket;
 import java.net.URI;
 import java.net.UnknownHostException;
@@ -25,6 +33,7 @@ import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -38,6 +47,8 @@ import org.springframework.boot.context.properties.bind.BindHandler;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
+import org.springframework.boot.http.client.ClientHttpRequestFactoryBuilder;
+import org.springframework.boot.http.client.JdkClientHttpRequestFactoryBuilder;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.context.ApplicationContext;
 import org.springframework.http.HttpStatus;
@@ -58,6 +69,7 @@ import org.springframework.web.reactive.function.client.WebClient;
             "server.forward-headers-strategy=native",
             "management.endpoint.health.show-details=always",
             "fabric.peer.services=orders",
+            "fabric.peer.clients.overlay-hosts=127.0.0.1",
             "fabric.peer.token=unused"
         })
 @AutoConfigureTestFabric(name = "orders-1", tags = "orders")
@@ -135,7 +147,8 @@ class AutoConfigureTestFabricTest {
     void httpClientsChooseTheNetworkForEachRequest() throws IOException {
         HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.createContext("/", exchange -> {
-            exchange.getResponseHeaders().add("Location", "http://web-1/");
+            exchange.getResponseHeaders()
+                    .add("Location", "http://" + exchange.getRequestURI().getQuery());
             exchange.sendResponseHeaders(exchange.getRequestURI().getPath().equals("/redirect") ? 302 : 202, -1);
             exchange.close();
         });
@@ -147,7 +160,14 @@ class AutoConfigureTestFabricTest {
             context.getBean(TestFabric.class).addService("shop", "web");
             web.announce("shop");
             String outside = "localhost:" + server.getAddress().getPort();
-            for (String target : List.of("shop/redirect", "web-1.fabric.internal", outside)) {
+            // An overlay host that only the host's network can reach shows which network a redirect uses.
+            String listed = "127.0.0.1:" + server.getAddress().getPort();
+            for (String target : List.of(
+                    "shop/redirect?web-1",
+                    "web-1.",
+                    "web-1.fabric.internal",
+                    outside,
+                    outside + "/redirect?" + listed)) {
                 String url = "http://" + target;
                 assertEquals(
                         HttpStatus.ACCEPTED,
@@ -161,12 +181,12 @@ class AutoConfigureTestFabricTest {
                                 .map(ResponseEntity::getStatusCode)
                                 .block());
             }
-            assertThrows(
-                    ResourceAccessException.class,
-                    () -> rest.get()
-                            .uri("http://" + outside + "/redirect")
-                            .retrieve()
-                            .toBodilessEntity());
+            for (String target : List.of(listed, "shop/redirect?" + outside)) {
+                assertThrows(
+                        ResourceAccessException.class,
+                        () -> rest.get().uri("http://" + target).retrieve().toBodilessEntity(),
+                        target);
+            }
             String error = assertThrows(
                             ResourceAccessException.class,
                             () -> rest.get().uri("http://missing").retrieve().toBodilessEntity())
@@ -179,18 +199,55 @@ class AutoConfigureTestFabricTest {
     }
 
     @Test
+    void ownProxySelectorAppliesToDirectHosts() {
+        var own = ProxySelector.of(InetSocketAddress.createUnresolved("proxy.example.com", 3128));
+        var builder = (JdkClientHttpRequestFactoryBuilder) context.getAutowireCapableBeanFactory()
+                .initializeBean(
+                        ClientHttpRequestFactoryBuilder.jdk().withHttpClientCustomizer(http -> http.proxy(own)), "own");
+        var built = new CompletableFuture<HttpClient>();
+        builder.withHttpClientCustomizer(http -> built.complete(http.build())).build();
+        ProxySelector selector = built.join().proxy().orElseThrow();
+
+        URI direct = URI.create("http://example.com");
+        URI node = URI.create("http://web-1");
+        assertEquals(own.select(direct), selector.select(direct));
+        assertEquals(context.getBean(FabricPeer.class).proxySelector().select(node), selector.select(node));
+    }
+
+    @Test
+    void subnetRoutesAndUpstreamDomainsDoNotChooseTheNetwork() throws IOException {
+        TestFabric fabric = context.getBean(TestFabric.class);
+        var replica = ((DefaultEmbeddedFabric) fabric.manager()).fabric();
+        var subnets = List.of(Prefix.parse("192.168.7.0/24"));
+        var upstream = new DnsUpstream("corp.example", List.of(Endpoint.parse("192.168.7.53:53")));
+        for (Command command : List.of(
+                new InternalCommand.AdvertiseRoutes(web.id(), subnets),
+                new Command.ApproveRoutes(web.id(), subnets),
+                new Command.SetDnsUpstream(upstream))) {
+            fabric.apply(
+                    (actor, request) -> replica.submit(actor, request, command).thenAccept(CommandOutcome::orThrow));
+        }
+        FabricPeer peer = context.getBean(FabricPeer.class);
+        assertFalse(peer.isOverlayHost("192.168.7.2"));
+        assertFalse(peer.isOverlayHost("db.corp.example"));
+    }
+
+    @Test
     void classifiesHosts() {
-        var clients = new FabricPeerProperties.Clients(true, List.of("*.corp.example"), List.of("legacy"));
+        var clients = new FabricPeerProperties.Clients(
+                true, List.of("*.corp.example", "192.168.7.*", "fd00:7:*"), List.of("legacy"));
         var overlay = List.of(
                 "missing",
                 "db-1.",
                 "DB-1.Fabric.Internal.",
                 "a.CORP.example.",
+                "192.168.7.2",
+                "[fd00:7::2]",
                 web.addresses().get(0).getHostAddress(),
                 "[" + web.addresses().get(1).getHostAddress() + "]");
         var direct = List.of("legacy", "localhost", "example.com", "notfabric.internal", "192.0.2.1", "[::1]");
-        overlay.forEach(host -> assertTrue(clients.usesOverlay(web, host), host));
-        direct.forEach(host -> assertFalse(clients.usesOverlay(web, host), host));
+        overlay.forEach(host -> assertTrue(clients.usesOverlay(() -> web, host), host));
+        direct.forEach(host -> assertFalse(clients.usesOverlay(() -> web, host), host));
     }
 
     @ParameterizedTest
@@ -203,6 +260,11 @@ class AutoConfigureTestFabricTest {
                 "jdbc:oracle:thin:@tcps://db.example.com:1521/x",
                 "jdbc:tc:postgresql:16://ignored/x",
                 "jdbc:h2:mem:x",
+                "r2dbc:h2:mem://x",
+                "r2dbc:postgresql://db.example.com/x",
+                "jdbc:mysql://address=(host=db.example.com)(port=3306),(host=::1,port=3306)/x",
+                "jdbc:oracle:thin:@(DESCRIPTION=(ADDRESS=(HOST=db.example.com))(CONNECT_DATA=(SERVER=DEDICATED)))",
+                "jdbc:sqlserver://;serverName=2001:db8::1",
                 "jdbc:mariadb://db-1/x?socketFactory=Own"
             })
     void leavesOtherJdbcUrlsAlone(String url) {
@@ -211,7 +273,20 @@ class AutoConfigureTestFabricTest {
 
     @ParameterizedTest
     @ValueSource(
-            strings = {"jdbc:mysql://user:secret@db-1/x", "jdbc:sqlserver://db-1;a=b", "jdbc:oracle:thin:@db-1:1521:x"})
+            strings = {
+                "jdbc:mysql://user:secret@db-1/x",
+                "jdbc:sqlserver://db-1;a=b",
+                "jdbc:oracle:thin:@db:1521:a",
+                "jdbc:oracle:thin:@(DESCRIPTION=(ADDRESS=(PROTOCOL=tcp)(HOST = db-1)))",
+                "jdbc:mysql://(host=db-1)/x",
+                "jdbc:mysql://(port=3306,host=db-1)/x",
+                "jdbc:mysql://(host=db.example.com),db-1/x",
+                "jdbc:mysql://[db.example.com:3306,db-1]/x",
+                "jdbc:sqlserver://;serverName=db-1",
+                "jdbc:sqlserver://db.example.com;failoverPartner={db-1}",
+                "r2dbc:postgresql://db-1/x?socketFactory=Own",
+                "r2dbc:pool:mysql://user:secret@db-1/x"
+            })
     void rejectsJdbcUrlsThatWouldLeaveTheOverlay(String url) {
         assertInstanceOf(
                 FabricStartupException.class,

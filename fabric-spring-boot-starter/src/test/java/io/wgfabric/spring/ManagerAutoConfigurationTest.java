@@ -44,6 +44,8 @@ import org.springframework.beans.BeansException;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -53,6 +55,7 @@ import org.springframework.core.io.DefaultResourceLoader;
 import org.springframework.http.HttpHeaders;
 import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RestController;
+import org.springframework.web.client.RestClient;
 
 /** Starts applications that embed a manager, next to Spring Security's defaults. Their ports are fixed. */
 @Tag("spring")
@@ -67,6 +70,10 @@ class ManagerAutoConfigurationTest {
     @TempDir
     Path directory;
 
+    @ConfigurationProperties("shop")
+    record Databases(List<String> urls) {}
+
+    @EnableConfigurationProperties(Databases.class)
     @EnableAutoConfiguration
     @RestController
     static class Shop {
@@ -75,8 +82,9 @@ class ManagerAutoConfigurationTest {
             return Map.of("shop", "open");
         }
 
+        /** Its dependencies must not need the peer, which needs the manager. */
         @Bean
-        Authorizer authorizer() {
+        Authorizer authorizer(Databases databases, RestClient.Builder client) {
             return request -> CompletableFuture.completedFuture(!request.tags().contains("vetoed"));
         }
 
@@ -205,10 +213,12 @@ class ManagerAutoConfigurationTest {
     @Test
     void peerOfTheSameApplicationJoinsAndLeavesThroughItsManager() throws Exception {
         String token;
-        try (var context = application("fabric.peer.enabled=true")
+        try (var context = application(
+                                "shop.urls[0]=jdbc:postgresql://localhost/x", "shop.urls[1]=jdbc:mysql://127.0.0.1/x")
                         .sources(OwnPeer.class)
                         .run();
                 var web = FabricPeer.builder().token(token(context, "web")).start()) {
+            assertThrows(ConnectException.class, () -> new Socket("localhost", 18080).close());
             var overlay = HttpClient.newBuilder().proxy(web.proxySelector()).build();
             var request = HttpRequest.newBuilder(URI.create("http://shop:18080/v1/status"))
                     .build();
@@ -219,7 +229,11 @@ class ManagerAutoConfigurationTest {
             token = token(context, "shop");
         }
         for (int start = 0; start < 2; start++) {
-            try (var context = application("fabric.peer.token=" + token, "fabric.peer.name=shop")
+            try (var context = application(
+                            "fabric.peer.token=" + token,
+                            "fabric.peer.name=shop",
+                            "fabric.peer.clients.direct-hosts=legacy",
+                            "shop.urls[0]=jdbc:mysql://legacy/x")
                     .web(WebApplicationType.NONE)
                     .run()) {
                 assertEquals(
@@ -261,8 +275,7 @@ class ManagerAutoConfigurationTest {
         application
                 .run("--fabric.manager=m1", "--fabric.manager.port=tcp://10.0.0.1:7443")
                 .close();
-        var failure =
-                assertThrows(BeansException.class, () -> application.run("--fabric.manager.members[0]=m1"));
+        var failure = assertThrows(BeansException.class, () -> application.run("--fabric.manager.members[0]=m1"));
         assertTrue(failure.getMostSpecificCause().toString().contains("io.wgfabric:fabric-manager"));
     }
 }

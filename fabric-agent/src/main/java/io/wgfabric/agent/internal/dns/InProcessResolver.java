@@ -29,7 +29,7 @@ import org.xbill.DNS.Type;
 
 /**
  * Resolves host names like the agent's DNS server, for a peer that does not use the host's network stack. A name without
- * a dot is always in the cluster domain. Thread-safe.
+ * a dot, or with only a trailing one, is always in the cluster domain. Thread-safe.
  */
 public final class InProcessResolver {
     /** The most addresses of each family that are returned for a service. */
@@ -60,8 +60,10 @@ public final class InProcessResolver {
             throws UnknownHostException {
         var config =
                 new DnsServer.DnsConfig(netmap, List.of(), own, new NoHostNames(), exitDns, DnsServer.Recursion.NONE);
-        String name =
-                host.contains(".") ? host : host + "." + netmap.dnsOrDefault().domain();
+        String relative = host.replaceFirst("\\.$", "");
+        String name = relative.contains(".")
+                ? host
+                : relative + "." + netmap.dnsOrDefault().domain();
         Message first = query(name, Type.A, config);
         if (first.getRcode() == Rcode.REFUSED && exitDns.servers().isEmpty()) {
             // The cluster has no server for this name.
@@ -87,14 +89,13 @@ public final class InProcessResolver {
         return addresses;
     }
 
-    /** Returns whether the cluster or one of its upstream servers is responsible for a name. Sends no query. */
+    /** Returns whether the cluster itself is responsible for a name. Sends no query. */
     public boolean isClusterName(String host, Netmap netmap) {
         try {
             Name name = Name.fromString(host, Name.root);
-            DnsZone zone = resolver.zone(netmap);
             return name.labels() == 2
                     ? !name.getLabelString(0).equalsIgnoreCase("localhost")
-                    : zone.owns(name) || !zone.upstream(name).isEmpty();
+                    : resolver.zone(netmap).owns(name);
         } catch (TextParseException e) {
             // Keeps the name from the host's resolver; resolve() reports the error.
             return true;

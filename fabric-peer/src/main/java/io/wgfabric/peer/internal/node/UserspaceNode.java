@@ -43,7 +43,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -259,15 +258,13 @@ public final class UserspaceNode implements Closeable {
     /** Returns whether a name or an address literal belongs to the cluster. Without a netmap, any might. */
     public boolean isOverlayHost(String name) {
         Netmap netmap = host.names().orElse(null);
-        Member self = self().orElse(null);
-        if (netmap == null || self == null) {
+        if (netmap == null) {
             return true;
         }
         InetAddress literal = NetUtil.createInetAddressFromIpAddressString(name);
         return literal == null
                 ? resolver.isClusterName(name, netmap)
-                : Stream.concat(netmap.pools().stream(), netmap.subnetsOfOthers(self).stream())
-                        .anyMatch(prefix -> prefix.contains(Address.of(literal)));
+                : netmap.pools().stream().anyMatch(prefix -> prefix.contains(Address.of(literal)));
     }
 
     /** An upstream server may be on the host's network, but a query for the overlay must never go there. */
