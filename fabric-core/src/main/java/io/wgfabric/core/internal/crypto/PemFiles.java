@@ -81,14 +81,19 @@ public final class PemFiles {
                     && entry.getHeaders().isEmpty()) {
                 try {
                     PrivateKeyInfo key = toPkcs8(entry);
-                    return KeyPairs.decodePrivate(
-                            key.getPrivateKeyAlgorithm().getAlgorithm().getId(), key.getEncoded());
+                    return KeyPairs.decodePrivate(algorithmName(key), key.getEncoded());
                 } catch (IOException | RuntimeException e) {
                     throw new IOException(file + " contains a malformed or unsupported private key", e);
                 }
             }
         }
         throw new IOException(file + " contains no unencrypted PEM private key; convert it with 'openssl pkey'");
+    }
+
+    /** The JDK finds its other key factories by their OID. */
+    private static String algorithmName(PrivateKeyInfo key) {
+        var algorithm = key.getPrivateKeyAlgorithm().getAlgorithm();
+        return algorithm.equals(X9ObjectIdentifiers.id_ecPublicKey) ? "EC" : algorithm.getId();
     }
 
     private static PrivateKeyInfo toPkcs8(PemObject entry) throws IOException {
