@@ -42,8 +42,8 @@ type request struct {
 	Sequence int64
 	Unframed bool
 	Drain    struct {
-		Ports         []uint16 // nil for all
-		TimeoutMillis int64
+		Ports           []uint16 // nil for all
+		UntilUnixMillis int64
 	}
 }
 
@@ -125,7 +125,7 @@ func (n *network) handle(c client) error {
 	case "clients":
 		return c.respond(clientsOfParent(r.Remote))
 	case "drain":
-		n.drain(r.Drain.Ports, time.Duration(r.Drain.TimeoutMillis)*time.Millisecond)
+		n.drain(r.Drain.Ports, time.Until(time.UnixMilli(r.Drain.UntilUnixMillis)))
 		return c.respond(nil, nil)
 	case "connect":
 		return n.connect(c, r.Remote, r.Unframed)

@@ -71,6 +71,7 @@ type network struct {
 	mu         sync.Mutex
 	sequence   int64 // of the current configuration
 	backlogs   map[uint16]chan *stream
+	draining   []uint16 // the ports that refuse new connections until they leave the configuration
 	streams    map[*stream]struct{}
 	udpSockets map[uint16]*gonet.UDPConn
 }

@@ -51,8 +51,13 @@ func (c *config) permits(s *stream) bool {
 	return slices.Contains(c.Addresses, s.local.Addr()) && c.allows(s.flow)
 }
 
+func (c *config) hasPort(port uint16) bool {
+	return c.Servers[port] != "" || slices.Contains(c.Listeners, port)
+}
+
 // reconcileStreams opens and closes listeners, and resets forbidden connections. The caller holds n.mu.
 func (n *network) reconcileStreams(next *config) {
+	n.draining = slices.DeleteFunc(n.draining, func(port uint16) bool { return !next.hasPort(port) })
 	for _, port := range next.Listeners {
 		if n.backlogs[port] == nil {
 			n.backlogs[port] = make(chan *stream, n.budget.connections.capacity)
@@ -106,6 +111,12 @@ func (n *network) backlogOf(port uint16) chan *stream {
 	return n.backlogs[port]
 }
 
+func (n *network) isListening(port uint16) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.config.Load().hasPort(port) && !slices.Contains(n.draining, port)
+}
+
 // onSYN completes an inbound handshake if the policy allows it and the port has a listener. A caller that has used its
 // share gets no response, so that it retries as it would with a full backlog.
 func (n *network) onSYN(request *tcp.ForwarderRequest) {
@@ -117,7 +128,7 @@ func (n *network) onSYN(request *tcp.ForwarderRequest) {
 		return
 	}
 	serverPath, isExposed := n.config.Load().Servers[id.LocalPort]
-	if isClosed := !isExposed && n.backlogOf(id.LocalPort) == nil; isClosed || !n.budget.connections.acquire(h, 1) {
+	if isClosed := !n.isListening(id.LocalPort); isClosed || !n.budget.connections.acquire(h, 1) {
 		request.Complete(isClosed)
 		return
 	}
@@ -371,7 +382,11 @@ func (n *network) sending(ports []uint16) []stack.TransportEndpoint {
 
 // drain waits until connections have delivered their data, as a kernel does after a process exits. It resets the others,
 // so that their remote ends neither wait nor take partial data for complete.
+// The given ports refuse new connections, but those in their backlogs can still be accepted.
 func (n *network) drain(ports []uint16, timeout time.Duration) {
+	n.mu.Lock()
+	n.draining = append(n.draining, ports...)
+	n.mu.Unlock()
 	for deadline := time.Now().Add(timeout); len(n.sending(ports)) > 0 && time.Now().Before(deadline); {
 		time.Sleep(drainInterval)
 	}

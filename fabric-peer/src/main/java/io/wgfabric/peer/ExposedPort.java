@@ -64,7 +64,8 @@ public final class ExposedPort implements Closeable {
 
     /**
      * Refuses new connections, and waits until the server has closed the open ones and their data has reached the callers.
-     * Stop the server first, because an idle connection that it keeps open takes the whole timeout. Idempotent.
+     * Stop the server first, because an idle connection that it keeps open takes the whole timeout. A connection whose
+     * output the server has shut down counts as closed. Idempotent.
      *
      * @param timeout from zero to one day; the remaining connections are reset after it
      * @throws IllegalArgumentException if the timeout is out of range

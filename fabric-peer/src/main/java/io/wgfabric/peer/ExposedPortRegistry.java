@@ -78,7 +78,8 @@ final class ExposedPortRegistry {
                 : Optional.empty();
     }
 
-    void close(List<ExposedPort> closing, Duration timeout) {
+    /** Synchronized, so that a second call neither cuts the first one short nor drains a port that is open again. */
+synchronized void close(List<ExposedPort> closing, Duration timeout) {
         Set<Integer> numbers = closing.stream()
                 .filter(ports::containsKey)
                 .map(ExposedPort::port)

@@ -406,6 +406,9 @@ public final class FabricPeer implements Closeable {
      * Forwards a free loopback port to a TCP port on the overlay, for a client that opens its own sockets. The port
      * refuses other processes, and is closed with this peer. Each connection takes two threads.
      *
+     * <p>The client must wait for a response. If it only writes and closes, as a syslog sender does, its socket can be gone
+     * before the owner is checked, and the data is dropped. Use {@link #connect} for such a client.
+     *
      * @param host as for {@link #connect}; resolved for each connection. If it is unreachable, the client sees a reset,
      *     and the reason is logged.
      */

@@ -21,8 +21,8 @@ public final class LocalForward implements Closeable {
     }
 
     /**
-     * Releases the port and resets its connections. Close the clients first, because another process can then take the
-     * port and receive their reconnects. Idempotent.
+     * Gives the open connections 2 s to end, then resets them and releases the port. Close the clients first, because
+     * another process can then take the port and receive their reconnects. Idempotent.
      */
     @Override
     public void close() {

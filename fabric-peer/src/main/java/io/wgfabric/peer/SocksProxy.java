@@ -33,8 +33,7 @@ public final class SocksProxy implements Closeable {
     }
 
     /**
-     * Releases the port and resets its connections. Close the clients first, because another process can then take the
-     * port and receive their reconnects. Idempotent.
+     * Closes the proxy as {@link LocalForward#close} closes a forward.
      */
     @Override
     public void close() {

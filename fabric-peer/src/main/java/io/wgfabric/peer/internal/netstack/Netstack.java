@@ -77,8 +77,11 @@ public final class Netstack implements Closeable {
         }
     }
 
-    /** @param ports null for all */
-    private record Drain(@Nullable Set<Integer> ports, long timeoutMillis) {}
+    /**
+ * @param ports null for all
+ * @param untilUnixMillis absolute, so that a repeated request does not wait longer
+ */
+private record Drain(@Nullable Set<Integer> ports, long untilUnixMillis) {}
 
     private final Path dataDirectory;
     private final @Nullable Path executable;
@@ -216,16 +219,16 @@ public final class Netstack implements Closeable {
 
     /**
      * Refuses new connections to some ports, and waits until the open ones have delivered all their data. Those that have
-     * not are reset after the timeout.
+     * not are reset after the timeout. The caller then closes the ports.
      */
     public void drain(Set<Integer> ports, Duration timeout) {
         if (!ports.isEmpty()) {
-            update(current -> current.withoutPorts(ports));
-            awaitDelivery(new Drain(ports, timeout.toMillis()));
+            awaitDelivery(ports, timeout);
         }
     }
 
-    private void awaitDelivery(Drain drain) {
+    private void awaitDelivery(@Nullable Set<Integer> ports, Duration timeout) {
+var drain = new Drain(ports, System.currentTimeMillis() + timeout.toMillis());
         try {
             var unused = call(new Request("drain", 0, 0, null, null, 0, false, drain));
         } catch (IOException e) {
@@ -272,7 +275,7 @@ public final class Netstack implements Closeable {
     /** Runs an idempotent request. An interrupt of an application's thread must not pass for a failure of the helper. */
     private byte[] call(Request request, ByteBuffer... arguments) throws IOException {
         HelperProcess current = helper;
-        long waitMillis = request.drain() == null ? 0 : request.drain().timeoutMillis();
+        long waitMillis = request.drain() == null ? 0 : request.drain().untilUnixMillis() - System.currentTimeMillis();
         Deadline deadline = Deadline.after(HelperProcess.TIMEOUT.plusMillis(waitMillis));
         boolean interrupted = false;
         try {
@@ -344,7 +347,7 @@ public final class Netstack implements Closeable {
                 LOGGER.log(Level.DEBUG, "Failed to close a channel", e);
             }
         }
-        awaitDelivery(new Drain(null, CLOSE_TIMEOUT.toMillis()));
+        awaitDelivery(null, CLOSE_TIMEOUT);
     }
 
     @Override

@@ -1,5 +1,10 @@
 package io.wgfabric.peer.internal.proxy;
 
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.time.Duration;
+import java.util.HashMap;
+import io.wgfabric.peer.internal.netstack.Deadline;
 import io.wgfabric.peer.internal.node.UserspaceNode;
 import java.io.Closeable;
 import java.io.IOException;
@@ -16,12 +21,15 @@ import java.util.function.Function;
 public final class PrivateProxies implements Closeable {
     public static final InetSocketAddress FREE_PORT = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
 
-    /** @param stop releases the port and resets its connections; idempotent */
+    /** How long to keep relaying what a client has written before it closed its socket. */
+private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
+
+/** @param stop releases the port and ends its connections; idempotent */
     public record Listener(InetSocketAddress address, Runnable stop) {}
 
     private final SocketProvider overlay;
     private final OwnClientAcceptor.ClientLister lister;
-    private final Set<ProxyServer> servers = new HashSet<>();
+    private final Map<ProxyServer, Duration> closeTimeouts = new HashMap<>();
     private boolean closed;
 
     public PrivateProxies(UserspaceNode node) {
@@ -30,11 +38,12 @@ public final class PrivateProxies implements Closeable {
     }
 
     Listener startHttp() throws IOException {
-        return start(FREE_PORT, server -> HttpProxyHandler.forThisProcess(overlay));
+        // HTTP clients wait for their responses, and keep idle connections open.
+return start(FREE_PORT, Duration.ZERO, server -> HttpProxyHandler.forThisProcess(overlay));
     }
 
     public Listener startSocks(SocksCredential credential) throws IOException {
-        return start(FREE_PORT, server -> new SocksHandler(overlay, credential));
+        return start(FREE_PORT, CLOSE_TIMEOUT, server -> new SocksHandler(overlay, credential));
     }
 
     public Listener startForward(InetSocketAddress local, InetSocketAddress target) throws IOException {
@@ -42,28 +51,29 @@ public final class PrivateProxies implements Closeable {
             throw new BindException("Cannot forward from " + local
                     + ": use a loopback address, or a name that the hosts file maps to one");
         }
-        return start(local, server -> server.forwardTo(overlay, target, ProxyServer.HeaderEncoder.NONE));
+        return start(local, CLOSE_TIMEOUT, server -> server.forwardTo(overlay, target, ProxyServer.HeaderEncoder.NONE));
     }
 
-    private synchronized Listener start(InetSocketAddress local, Function<ProxyServer, ProxySession.Handler> handler)
+    private synchronized Listener start(InetSocketAddress local, Duration closeTimeout, Function<ProxyServer, ProxySession.Handler> handler)
             throws IOException {
         requireOpen();
         var server = new ProxyServer();
         try {
             InetSocketAddress address = server.bindPrivate(local, lister, handler.apply(server));
             server.start();
-            servers.add(server);
-            return new Listener(address, () -> stop(server));
+            closeTimeouts.put(server, closeTimeout);
+            return new Listener(address, () -> stop(List.of(server)));
         } catch (IOException | RuntimeException e) {
             server.close();
             throw e;
         }
     }
 
-    private synchronized void stop(ProxyServer server) {
-        servers.remove(server);
-        server.close();
-    }
+private synchronized void stop(List<ProxyServer> servers) {
+Map<ProxyServer, Deadline> deadlines = servers.stream().filter(closeTimeouts::containsKey).collect(Collectors.toMap(server -> server, server -> Deadline.after(closeTimeouts.remove(server))));
+deadlines.forEach(ProxyServer::awaitIdle);
+servers.forEach(ProxyServer::close);
+}
 
     synchronized void requireOpen() throws SocketException {
         if (closed) {
@@ -73,7 +83,7 @@ public final class PrivateProxies implements Closeable {
 
     @Override
     public synchronized void close() {
-        closed = true;
-        List.copyOf(servers).forEach(this::stop);
+closed = true;
+stop(List.copyOf(closeTimeouts.keySet()));
     }
 }
