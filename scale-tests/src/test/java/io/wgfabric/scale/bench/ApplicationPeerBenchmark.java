@@ -77,17 +77,18 @@ public final class ApplicationPeerBenchmark {
 
     private void compareTransfers(List<Application> both) {
         compareThroughput("", both, seconds);
+        for (Application application : both) {
+            var unused = application.fabric().network().addDelay(application.host(), ONE_WAY_DELAY);
+            
+        }
+        // Slow start takes about a second of each transfer.
+        compareThroughput(", 50 ms round trip", both, 2 * seconds);
         addRow("resident MiB at the end of the transfers", List.of(measure(both, ApplicationPeerBenchmark::residentMib)));
         int idle = BenchmarkRun.intOption("idle", 120);
         BenchmarkRun.print("Idling for %d s", idle);
         Await.sleep(Duration.ofSeconds(idle));
         addRow("resident MiB " + idle + " s later", List.of(measure(both, ApplicationPeerBenchmark::residentMib)));
-        for (Application application : both) {
-            var unused = application.fabric().network().addDelay(application.host(), ONE_WAY_DELAY);
-            application.client().awaitPing(application.address());
-        }
-        // Slow start takes about a second of each transfer.
-        compareThroughput(", 50 ms round trip", both, 2 * seconds);
+
     }
 
     private void compareThroughput(String condition, List<Application> both, int duration) {
