@@ -79,7 +79,7 @@ final class ExposedPortRegistry {
     }
 
     /** Synchronized, so that a second call neither cuts the first one short nor drains a port that is open again. */
-synchronized void close(List<ExposedPort> closing, Duration timeout) {
+    synchronized void close(List<ExposedPort> closing, Duration timeout) {
         Set<Integer> numbers = closing.stream()
                 .filter(ports::containsKey)
                 .map(ExposedPort::port)

@@ -225,7 +225,7 @@ final class ExposedPortTest {
                 assertEquals(-1, accepted.read(ByteBuffer.allocate(1)));
                 assertEquals(Optional.empty(), peer.caller(accepted.getLocalAddress(), accepted.getRemoteAddress()));
                 guest.close();
-assertFalse(client.isOpen());
+                assertFalse(client.isOpen());
             }
         }
     }

@@ -166,14 +166,14 @@ public record Timing(
     }
 
     /**
- * Returns the silence after which a node is offline even though the managers are overloaded, so that a flood cannot hide a
- * failure forever. It allows for ten attempts to connect.
- */
-public static Duration maxExcusedSilence(int clusterSize) {
-return maxRetryDelay(clusterSize).multipliedBy(10);
-}
+     * Returns the silence after which a node is offline even though the managers are overloaded, so that a flood cannot hide a
+     * failure forever. It allows for ten attempts to connect.
+     */
+    public static Duration maxExcusedSilence(int clusterSize) {
+        return maxRetryDelay(clusterSize).multipliedBy(10);
+    }
 
-/** Returns the time over which all nodes spread their reports of a new netmap, in whole heartbeat intervals. */
+    /** Returns the time over which all nodes spread their reports of a new netmap, in whole heartbeat intervals. */
     public Duration reportSpread(int clusterSize) {
         long millis = Math.min(20L * clusterSize, idleHeartbeatInterval.toMillis());
         return heartbeatInterval.multipliedBy(millis / heartbeatInterval.toMillis());

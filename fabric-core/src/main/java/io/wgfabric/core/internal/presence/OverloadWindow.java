@@ -9,7 +9,6 @@ import java.time.Instant;
  */
 final class OverloadWindow {
 
-
     /** The same bound for the removal of an ephemeral node, which cannot be undone. */
     static final Duration MAX_SILENCE_BEFORE_REMOVAL = Duration.ofHours(1);
 

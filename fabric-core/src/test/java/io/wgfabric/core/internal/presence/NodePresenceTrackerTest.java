@@ -1,7 +1,5 @@
 package io.wgfabric.core.internal.presence;
 
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -20,6 +18,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.IntPredicate;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class NodePresenceTrackerTest {
     private static final NodeId NODE = NodeId.of(1);
@@ -333,9 +333,9 @@ class NodePresenceTrackerTest {
     }
 
     @ParameterizedTest
-@CsvSource({"1, 300", "10000, 800"})
-void endlessOverloadHidesAFailureOnlyForAWhile(int clusterSize, int seconds) {
-presence.setClusterSize(clusterSize);
+    @CsvSource({"1, 300", "10000, 800"})
+    void endlessOverloadHidesAFailureOnlyForAWhile(int clusterSize, int seconds) {
+        presence.setClusterSize(clusterSize);
         presence.recordHeartbeat(NODE, heartbeat(1));
         for (int second = 0; second < seconds; second++) {
             assertFalse(presence.isOffline(NODE));

@@ -78,10 +78,10 @@ public final class Netstack implements Closeable {
     }
 
     /**
- * @param ports null for all
- * @param untilUnixMillis absolute, so that a repeated request does not wait longer
- */
-private record Drain(@Nullable Set<Integer> ports, long untilUnixMillis) {}
+     * @param ports null for all
+     * @param untilUnixMillis absolute, so that a repeated request does not wait longer
+     */
+    private record Drain(@Nullable Set<Integer> ports, long untilUnixMillis) {}
 
     private final Path dataDirectory;
     private final @Nullable Path executable;
@@ -228,7 +228,7 @@ private record Drain(@Nullable Set<Integer> ports, long untilUnixMillis) {}
     }
 
     private void awaitDelivery(@Nullable Set<Integer> ports, Duration timeout) {
-var drain = new Drain(ports, System.currentTimeMillis() + timeout.toMillis());
+        var drain = new Drain(ports, System.currentTimeMillis() + timeout.toMillis());
         try {
             var unused = call(new Request("drain", 0, 0, null, null, 0, false, drain));
         } catch (IOException e) {

@@ -1,9 +1,5 @@
 package io.wgfabric.peer.internal.proxy;
 
-import java.util.Map;
-import java.util.stream.Collectors;
-import java.time.Duration;
-import java.util.HashMap;
 import io.wgfabric.peer.internal.netstack.Deadline;
 import io.wgfabric.peer.internal.node.UserspaceNode;
 import java.io.Closeable;
@@ -12,19 +8,21 @@ import java.net.BindException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketException;
-import java.util.HashSet;
+import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /** The proxies and forwards from loopback ports to the overlay that serve only this process. Thread-safe. */
 public final class PrivateProxies implements Closeable {
     public static final InetSocketAddress FREE_PORT = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
 
     /** How long to keep relaying what a client has written before it closed its socket. */
-private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
 
-/** @param stop releases the port and ends its connections; idempotent */
+    /** @param stop releases the port and ends its connections; idempotent */
     public record Listener(InetSocketAddress address, Runnable stop) {}
 
     private final SocketProvider overlay;
@@ -39,7 +37,7 @@ private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
 
     Listener startHttp() throws IOException {
         // HTTP clients wait for their responses, and keep idle connections open.
-return start(FREE_PORT, Duration.ZERO, server -> HttpProxyHandler.forThisProcess(overlay));
+        return start(FREE_PORT, Duration.ZERO, server -> HttpProxyHandler.forThisProcess(overlay));
     }
 
     public Listener startSocks(SocksCredential credential) throws IOException {
@@ -54,7 +52,8 @@ return start(FREE_PORT, Duration.ZERO, server -> HttpProxyHandler.forThisProcess
         return start(local, CLOSE_TIMEOUT, server -> server.forwardTo(overlay, target, ProxyServer.HeaderEncoder.NONE));
     }
 
-    private synchronized Listener start(InetSocketAddress local, Duration closeTimeout, Function<ProxyServer, ProxySession.Handler> handler)
+    private synchronized Listener start(
+            InetSocketAddress local, Duration closeTimeout, Function<ProxyServer, ProxySession.Handler> handler)
             throws IOException {
         requireOpen();
         var server = new ProxyServer();
@@ -69,11 +68,13 @@ return start(FREE_PORT, Duration.ZERO, server -> HttpProxyHandler.forThisProcess
         }
     }
 
-private synchronized void stop(List<ProxyServer> servers) {
-Map<ProxyServer, Deadline> deadlines = servers.stream().filter(closeTimeouts::containsKey).collect(Collectors.toMap(server -> server, server -> Deadline.after(closeTimeouts.remove(server))));
-deadlines.forEach(ProxyServer::awaitIdle);
-servers.forEach(ProxyServer::close);
-}
+    private synchronized void stop(List<ProxyServer> servers) {
+        Map<ProxyServer, Deadline> deadlines = servers.stream()
+                .filter(closeTimeouts::containsKey)
+                .collect(Collectors.toMap(server -> server, server -> Deadline.after(closeTimeouts.remove(server))));
+        deadlines.forEach(ProxyServer::awaitIdle);
+        servers.forEach(ProxyServer::close);
+    }
 
     synchronized void requireOpen() throws SocketException {
         if (closed) {
@@ -83,7 +84,7 @@ servers.forEach(ProxyServer::close);
 
     @Override
     public synchronized void close() {
-closed = true;
-stop(List.copyOf(closeTimeouts.keySet()));
+        closed = true;
+        stop(List.copyOf(closeTimeouts.keySet()));
     }
 }

@@ -220,7 +220,7 @@ public final class ProxyServer implements Closeable {
     private synchronized void remove(ProxySession session, SessionQuota.Client client) {
         quota.add(client, -1);
         sessions.remove(session);
-notifyAll();
+        notifyAll();
     }
 
     int sessionCount() {
@@ -250,18 +250,18 @@ notifyAll();
     }
 
     /** Waits until no session is left, the timeout has passed or this thread is interrupted. */
-synchronized void awaitIdle(Deadline deadline) {
-SocketTask.runQuietly(() -> {
- while (!sessions.isEmpty() && !deadline.hasPassed()) {
-  deadline.await((remaining, unit) -> {
-    unit.timedWait(this, remaining);
-    return true;
-  });
- }
-});
-}
+    synchronized void awaitIdle(Deadline deadline) {
+        SocketTask.runQuietly(() -> {
+            while (!sessions.isEmpty() && !deadline.hasPassed()) {
+                deadline.await((remaining, unit) -> {
+                    unit.timedWait(this, remaining);
+                    return true;
+                });
+            }
+        });
+    }
 
-/** Releases all ports, and resets all connections. Idempotent. */
+    /** Releases all ports, and resets all connections. Idempotent. */
     @Override
     public synchronized void close() {
         closed = true;
