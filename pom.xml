@@ -122,7 +122,7 @@
     <keycloak.version>26.7.3</keycloak.version>
     <lettuce.version>7.9.0.RELEASE</lettuce.version>
     <mashona.version>1.1.0</mashona.version>
-    <micrometer.version>1.17.2</micrometer.version>
+    <micrometer.version>1.18.1</micrometer.version>
     <mongodb.version>5.15.0</mongodb.version>
     <netty.version>4.2.22.Final</netty.version>
     <nimbus-jose.version>10.11.1</nimbus-jose.version>

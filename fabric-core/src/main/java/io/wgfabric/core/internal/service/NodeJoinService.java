@@ -206,7 +206,7 @@ public final class NodeJoinService {
         }
         boolean isReplica = token.name() == null
                 && token.tags().stream()
-                        .anyMatch(view.cluster().orElseThrow().dns().services()::containsValue);
+                        .anyMatch(view.cluster().orElseThrow().dns().services().values()::contains);
         boolean isAlive = tracker.last(predecessor)
                 .filter(last -> last.at().isAfter(start))
                 .isPresent();

@@ -18,9 +18,9 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.PolicySelector;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.SortedMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -54,7 +54,7 @@ final class NameGuard {
      * A peer counts as a replica if its token is ephemeral or has the tag of a service.
      */
     static boolean isSharedByReplicas(StateTransaction tx, Token token, NodeName name) {
-        SortedMap<NodeName, String> services = DnsHandler.serviceTags(tx);
+        Map<NodeName, String> services = DnsHandler.serviceTags(tx);
         boolean isShared = services.containsKey(name)
                 || (tx.ownerOf(name) != null && !isProtected(tx, name) && !hasUsableToken(tx, name));
         return isShared

@@ -12,8 +12,8 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 
 /** The proxies and forwards from loopback ports to the overlay that serve only this process. Thread-safe. */
 public final class PrivateProxies implements Closeable {
@@ -69,9 +69,11 @@ public final class PrivateProxies implements Closeable {
     }
 
     private synchronized void stop(List<ProxyServer> servers) {
-        Map<ProxyServer, Deadline> deadlines = servers.stream()
-                .filter(closeTimeouts::containsKey)
-                .collect(Collectors.toMap(server -> server, server -> Deadline.after(closeTimeouts.remove(server))));
+        Map<ProxyServer, Deadline> deadlines = new HashMap<>();
+        for (ProxyServer server : servers) {
+            deadlines.put(
+                    server, Deadline.after(Objects.requireNonNullElse(closeTimeouts.remove(server), Duration.ZERO)));
+        }
         deadlines.forEach(ProxyServer::awaitIdle);
         servers.forEach(ProxyServer::close);
     }
