@@ -24,7 +24,8 @@ const (
 	minReceiveBytes    = 32 << 10
 	minSendBytes       = 16 << 10
 	initialBufferBytes = 256 << 10
-	maxBufferBytes     = 4 << 20
+	maxStepBytes       = 1 << 20
+	maxBufferBytes     = 8 << 20 // the stack advertises half of a receive buffer
 
 	// connectionBytes covers the smallest buffers, the endpoint and the goroutines of a connection.
 	connectionBytes = minReceiveBytes + minSendBytes + 16<<10
@@ -115,7 +116,8 @@ type socketBuffer struct {
 	lastBusy time.Time // when more was last transferred than the smallest buffer could handle
 }
 
-// transferred doubles the buffer once half of it has passed in one period. That keeps pace with TCP's slow start.
+// transferred doubles the buffer once half of it has passed in one period. That keeps pace with TCP's slow start. A large
+// buffer grows at the same rate in smaller steps, because each step needs headroom in the budget.
 func (s *socketBuffer) transferred(bytes int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -126,9 +128,9 @@ func (s *socketBuffer) transferred(bytes int) {
 	if s.bytes += bytes; s.bytes >= s.minimum/2 {
 		s.lastBusy = now
 	}
-	if 0 < s.size && s.size < maxBufferBytes && s.bytes >= s.size/2 {
+	if step := min(s.size, maxStepBytes); 0 < s.size && s.size < maxBufferBytes && s.bytes >= step/2 {
 		s.since, s.bytes = now, 0
-		if !s.grow(max(2*s.size, initialBufferBytes)) && !s.grow(2*s.size) {
+		if !s.grow(max(s.size+step, initialBufferBytes)) && !s.grow(s.size+step) {
 			s.budget.reclaim()
 		}
 	}

@@ -91,6 +91,8 @@ func newNetwork(budgetBytes int) (*network, error) {
 		udpSockets: map[uint16]*gonet.UDPConn{},
 	}
 	n.config.Store(&config{MTU: minMTU})
+	// The stack visits every segment in flight for each acknowledgment. Large segments keep that affordable on a long path.
+	n.SupportedGSOKind = stack.GVisorGSOSupported
 	// Unlike a listening socket, a forwarder cannot reuse the ports of a connection in TIME-WAIT.
 	timeWait := tcpip.TCPTimeWaitTimeoutOption(time.Second / 2)
 	for _, option := range []tcpip.SettableTransportProtocolOption{

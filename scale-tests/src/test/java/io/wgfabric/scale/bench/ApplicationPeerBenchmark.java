@@ -1,27 +1,28 @@
 package io.wgfabric.scale.bench;
 
-import java.util.function.Function;
-import io.wgfabric.scale.report.MarkdownTable;
-import java.nio.file.Path;
-import java.io.IOException;
-import java.util.regex.Pattern;
-import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
-import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
-import java.util.ArrayList;
-import java.util.regex.Matcher;
-import java.util.stream.Collectors;
-import io.wgfabric.simulation.internal.machine.JavaCommandLineBuilder;
-import java.util.List;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.scale.dataplane.TcpTransferMain;
-import io.wgfabric.simulation.internal.cluster.ClusterDriver;
-import java.util.stream.Stream;
-import io.wgfabric.simulation.internal.machine.ProcessResourceUsage;
-import java.time.Duration;
 import io.wgfabric.api.net.Address;
+import io.wgfabric.scale.dataplane.TcpTransferMain;
+import io.wgfabric.scale.report.MarkdownTable;
+import io.wgfabric.simulation.internal.cluster.ClusterDriver;
 import io.wgfabric.simulation.internal.machine.Await;
-import org.apache.catalina.startup.Tomcat;
+import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
+import io.wgfabric.simulation.internal.machine.JavaCommandLineBuilder;
+import io.wgfabric.simulation.internal.machine.ProcessResourceUsage;
+import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.catalina.startup.Tomcat;
+
 /**
  * Compares applications on {@code FabricPeer} with those on a {@linkplain BenchmarkedBuild baseline build}, in turns. The
  * baseline's Tomcat is behind an exposed loopback port. Without a baseline, this build takes both roles. The client is an
@@ -33,7 +34,8 @@ public final class ApplicationPeerBenchmark {
 
     private final BenchmarkRun run;
     private final int seconds = BenchmarkRun.intOption("seconds", 5);
-    private final MarkdownTable table = new MarkdownTable("measurement", "current", "baseline", "ratio", "range of ratios");
+    private final MarkdownTable table =
+            new MarkdownTable("measurement", "current", "baseline", "ratio", "range of ratios");
 
     private record Application(ClusterDriver fabric, NamespaceTestHost host, Address address) {
         NamespaceTestHost client() {
@@ -58,7 +60,8 @@ public final class ApplicationPeerBenchmark {
         BenchmarkedBuild baseline = builds.get(builds.size() - 1);
         try (BenchmarkRun run = BenchmarkRun.begin("application");
                 ClusterDriver first = current.cluster(1, 1).withRoutedNetwork().start();
-                ClusterDriver second = baseline.cluster(1, 1).withRoutedNetwork().start()) {
+                ClusterDriver second =
+                        baseline.cluster(1, 1).withRoutedNetwork().start()) {
             var benchmark = new ApplicationPeerBenchmark(run);
             benchmark.compareRequests(List.of(startTomcat(first, current, true), startTomcat(second, baseline, false)));
             benchmark.compareTransfers(List.of(startTransfers(first, current), startTransfers(second, baseline)));
@@ -79,28 +82,39 @@ public final class ApplicationPeerBenchmark {
         compareThroughput("", both, seconds);
         for (Application application : both) {
             var unused = application.fabric().network().addDelay(application.host(), ONE_WAY_DELAY);
-            
+            // The delay line delivers single packets, on which the client's wireguard-go would be the bottleneck.
+            application.fabric().network().enableReceiveOffload(application.client());
         }
         // Slow start takes about a second of each transfer.
         compareThroughput(", 50 ms round trip", both, 2 * seconds);
-        addRow("resident MiB at the end of the transfers", List.of(measure(both, ApplicationPeerBenchmark::residentMib)));
+
         int idle = BenchmarkRun.intOption("idle", 120);
         BenchmarkRun.print("Idling for %d s", idle);
         Await.sleep(Duration.ofSeconds(idle));
-        addRow("resident MiB " + idle + " s later", List.of(measure(both, ApplicationPeerBenchmark::residentMib)));
-
+        addRow(
+                "resident MiB " + idle + " s after the transfers",
+                List.of(measure(both, ApplicationPeerBenchmark::residentMib)));
     }
 
     private void compareThroughput(String condition, List<Application> both, int duration) {
-        compare("receive Mbit/s" + condition, both, application -> UserspacePeerBenchmark.transfer(application.client(), application.address(), TcpTransferMain.DISCARD_PORT, duration));
-        compare("send Mbit/s" + condition, both, application -> UserspacePeerBenchmark.transfer(application.client(), application.address(), TcpTransferMain.SOURCE_PORT, duration));
+        compare(
+                "receive Mbit/s" + condition,
+                both,
+                application -> UserspacePeerBenchmark.transfer(
+                        application.client(), application.address(), TcpTransferMain.DISCARD_PORT, duration));
+        compare(
+                "send Mbit/s" + condition,
+                both,
+                application -> UserspacePeerBenchmark.transfer(
+                        application.client(), application.address(), TcpTransferMain.SOURCE_PORT, duration));
     }
 
     private void compare(String name, List<Application> both, ToDoubleFunction<Application> metric) {
         List<Round> rounds = new ArrayList<>();
         for (int i = 0; i < BenchmarkRun.intOption("rounds", 5); i++) {
             Round round = measure(both, metric);
-            BenchmarkRun.print("%s: %.0f and %.0f, load %.1f", name, round.current(), round.baseline(), run.sampleLoadAverage());
+            BenchmarkRun.print(
+                    "%s: %.0f and %.0f, load %.1f", name, round.current(), round.baseline(), run.sampleLoadAverage());
             rounds.add(round);
         }
         addRow(name, rounds);
@@ -112,12 +126,25 @@ public final class ApplicationPeerBenchmark {
 
     private void addRow(String name, List<Round> rounds) {
         List<Double> ratios = rounds.stream().map(Round::ratio).toList();
-        table.addRow(name, Math.round(BenchmarkRun.median(rounds, Round::current)), Math.round(BenchmarkRun.median(rounds, Round::baseline)),
-                BenchmarkRun.format("%.2f", BenchmarkRun.median(ratios)), BenchmarkRun.format("%.2f to %.2f", BenchmarkRun.min(ratios), BenchmarkRun.max(ratios)));
+        table.addRow(
+                name,
+                Math.round(BenchmarkRun.median(rounds, Round::current)),
+                Math.round(BenchmarkRun.median(rounds, Round::baseline)),
+                BenchmarkRun.format("%.2f", BenchmarkRun.median(ratios)),
+                BenchmarkRun.format("%.2f to %.2f", BenchmarkRun.min(ratios), BenchmarkRun.max(ratios)));
     }
 
     private static double requestRate(Application server, int connections, int duration) {
-        String output = server.client().runChecked("wrk", "-t1", "-c" + connections, "-d" + duration, "--timeout", "30", "http://" + server.address() + "/").out();
+        String output = server.client()
+                .runChecked(
+                        "wrk",
+                        "-t1",
+                        "-c" + connections,
+                        "-d" + duration,
+                        "--timeout",
+                        "30",
+                        "http://" + server.address() + "/")
+                .out();
         Matcher rate = REQUEST_RATE.matcher(output);
         if (output.contains("Non-2xx") || output.contains("Socket errors") || !rate.find()) {
             throw new IllegalStateException("requests have failed: " + output);
@@ -131,21 +158,36 @@ public final class ApplicationPeerBenchmark {
         return processes.stream().mapToLong(ProcessResourceUsage::residentKib).sum() / 1024.0;
     }
 
-    private static Application startTomcat(ClusterDriver fabric, BenchmarkedBuild build, boolean isOnOverlay) throws IOException {
-        return start(fabric, build, directory -> ExternalCommandRunner.args("-Xmx256m", TomcatPeerMain.class.getName(), directory, isOnOverlay));
+    private static Application startTomcat(ClusterDriver fabric, BenchmarkedBuild build, boolean isOnOverlay)
+            throws IOException {
+        return start(
+                fabric,
+                build,
+                directory ->
+                        ExternalCommandRunner.args("-Xmx256m", TomcatPeerMain.class.getName(), directory, isOnOverlay));
     }
 
     private static Application startTransfers(ClusterDriver fabric, BenchmarkedBuild build) throws IOException {
-        return start(fabric, build, directory -> ExternalCommandRunner.args(JavaCommandLineBuilder.FAST_STARTUP, TcpTransferMain.class.getName(), "serve", directory));
+        return start(
+                fabric,
+                build,
+                directory -> ExternalCommandRunner.args(
+                        JavaCommandLineBuilder.FAST_STARTUP, TcpTransferMain.class.getName(), "serve", directory));
     }
 
     /** Runs a program of this module with the libraries of a build. */
-    private static Application start(ClusterDriver fabric, BenchmarkedBuild build, Function<Object, List<String>> arguments) throws IOException {
+    private static Application start(
+            ClusterDriver fabric, BenchmarkedBuild build, Function<Object, List<String>> arguments) throws IOException {
         String classPath = Stream.of(Tomcat.class, jakarta.annotation.Resource.class, TomcatPeerMain.class)
-                .map(type -> type.getProtectionDomain().getCodeSource().getLocation().getPath())
+                .map(type ->
+                        type.getProtectionDomain().getCodeSource().getLocation().getPath())
                 .collect(Collectors.joining(":", build.libraries() + "/*:", ""));
         NamespaceTestHost host = fabric.createNode(NodeRole.PEER).host();
-        List<String> command = ExternalCommandRunner.args(Path.of(System.getProperty("java.home"), "bin", "java"), "-cp", classPath, arguments.apply(host.newTempPath()));
+        List<String> command = ExternalCommandRunner.args(
+                Path.of(System.getProperty("java.home"), "bin", "java"),
+                "-cp",
+                classPath,
+                arguments.apply(host.newTempPath()));
         return new Application(fabric, host, UserspacePeerBenchmark.startPeer(fabric, host, command));
     }
 }

@@ -241,6 +241,14 @@ public final class NamespaceNetwork extends TestNetwork {
         port.router().sh(script, port.name(), megabitsPerSecond);
     }
 
+    /** Makes a host merge the packets that arrive together, as a network card's driver does (GRO). Requires ethtool. */
+    public void enableReceiveOffload(NamespaceTestHost host) {
+        RouterPort port = port(host);
+        // A veth pair merges packets only if the sending end does not offload segmentation.
+        port.router().sh("ethtool -K $1 tso off", port.name());
+        host.sh("ethtool -K eth0 gro on; echo 200000 >/sys/class/net/eth0/gro_flush_timeout");
+    }
+
     /** Puts a one-way delay on a host's uplink. Requires {@link Topology#ROUTED} and ethtool, and must precede any IPv6 address. */
     public DelayLine addDelay(NamespaceTestHost host, Duration delay) {
         RouterPort port = port(host);
