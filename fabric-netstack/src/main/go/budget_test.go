@@ -99,7 +99,7 @@ func TestOnlyEmptyBuffersShrink(t *testing.T) {
 	n := newTestNetwork(t)
 	caller := dialTestListener(t, n)
 	s := <-n.backlogOf(80)
-	for range 8 {
+	for range 16 {
 		s.send.transferred(maxBufferBytes)
 	}
 	_, err := caller.Write([]byte{1})
