@@ -48,7 +48,6 @@ final class PeerTutorialTest {
             assertEquals(Optional.of("nobody"), replica.process().info().user());
             assertEquals("", replica.host().sh("ss -Hltn"));
             assertOnlyOwnerReachesUnixSockets(deployment, replica.host());
-            
         }
     }
 

@@ -1,10 +1,10 @@
 package io.wgfabric.scale.bench;
 
-import java.nio.file.Files;
-import java.io.IOException;
 import io.wgfabric.simulation.FabricCluster;
 import io.wgfabric.simulation.internal.cluster.ClusterDriver;
 import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -42,18 +42,21 @@ record BenchmarkedBuild(String name, String launcher, String imageTag) {
     }
 
     /** Returns the directory of the jars, in a distribution or a checkout. */
-Path libraries() throws IOException {
-  Path builds = Path.of(launcher).resolveSibling("target").resolve("fabric");
-  return Files.isDirectory(builds) ? builds.resolve(Files.readString(builds.resolve("current")).strip()).resolve("lib") : Path.of(launcher).resolveSibling("lib");
-}
+    Path libraries() throws IOException {
+        Path builds = Path.of(launcher).resolveSibling("target").resolve("fabric");
+        return Files.isDirectory(builds)
+                ? builds.resolve(Files.readString(builds.resolve("current")).strip())
+                        .resolve("lib")
+                : Path.of(launcher).resolveSibling("lib");
+    }
 
-/** Describes a cluster of managers in network namespaces. */
+    /** Describes a cluster of managers in network namespaces. */
     ClusterDriver.Builder cluster(int managers) {
         return cluster(managers, 0);
-}
+    }
 
-ClusterDriver.Builder cluster(int managers, int peers) {
-return ClusterDriver.of(managers, peers)
+    ClusterDriver.Builder cluster(int managers, int peers) {
+        return ClusterDriver.of(managers, peers)
                 .withEngine(FabricCluster.Engine.NETNS)
                 .withLauncher(Path.of(launcher))
                 .withImageTag(imageTag);

@@ -72,7 +72,10 @@ public final class UserspacePeerBenchmark {
     private void measure() throws IOException {
         NodeDriver ordinary = join();
         NodeDriver userspace = join("--userspace");
-        Address peer = startPeer(fabric, server, JavaCommandLineBuilder.forMainClass(TcpTransferMain.class, "serve", server.newTempPath()));
+        Address peer = startPeer(
+                fabric,
+                server,
+                JavaCommandLineBuilder.forMainClass(TcpTransferMain.class, "serve", server.newTempPath()));
         Process baseline = startBaseline();
         try {
             compare(peer, "");
@@ -100,8 +103,8 @@ public final class UserspacePeerBenchmark {
     }
 
     /** Starts an application, and returns its address once the first peer reaches it. */
-static Address startPeer(ClusterDriver fabric, NamespaceTestHost server, List<String> command) {
-server.setApplication(command, Map.of());
+    static Address startPeer(ClusterDriver fabric, NamespaceTestHost server, List<String> command) {
+        server.setApplication(command, Map.of());
         server.start(Map.of("FABRIC_TOKEN", fabric.peerToken().text()), List.of());
         String ready = Await.value(
                 "the peer to start",
@@ -159,7 +162,8 @@ server.setApplication(command, Map.of());
             var unused = new Round(transfer(client, peer, port, 1), transfer(client, BASELINE, port, 1));
             List<Round> samples = rounds.computeIfAbsent(name, key -> new ArrayList<>());
             for (int i = 0; i < BenchmarkRun.intOption("rounds", 7); i++) {
-                Round round = new Round(transfer(client, peer, port, seconds), transfer(client, BASELINE, port, seconds));
+                Round round =
+                        new Round(transfer(client, peer, port, seconds), transfer(client, BASELINE, port, seconds));
                 BenchmarkRun.print(
                         "%s: %.0f and %.0f Mbit/s, load %.1f",
                         name, round.peer(), round.baseline(), run.sampleLoadAverage());
