@@ -63,8 +63,10 @@ final class ServiceAnnouncer implements SmartLifecycle, ApplicationListener<Avai
         try {
             if (announcing) {
                 peer.announce(names);
+                LOGGER.log(System.Logger.Level.INFO, "Node {0} is a replica of {1}", peer.name(), services);
             } else {
                 peer.withdraw(names);
+                LOGGER.log(System.Logger.Level.INFO, "Withdrew from {0}", services);
             }
         } catch (IOException e) {
             LOGGER.log(System.Logger.Level.WARNING, "Continuing although {0}", e.getMessage());

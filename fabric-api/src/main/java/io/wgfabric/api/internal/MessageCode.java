@@ -232,7 +232,7 @@ public enum MessageCode {
     SERVICE_NOT_FOUND("service %s not found; see 'fabric service list'"),
     SERVICE_LIMIT_REACHED("the cluster has reached its limit of %s services"),
     NODE_SERVICES_CHANGED("the services of %s changed from %s to %s"),
-    DNS_NAME_BELONGS_TO_NODE("the name %s belongs to node %s"),
+    DNS_NAME_BELONGS_TO_NODE("the name %s belongs to node %s; choose another, or rename or remove that node"),
     SUFFIX_DOMAIN(", domain %s"),
 
     // Nodes
