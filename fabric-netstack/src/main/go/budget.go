@@ -25,7 +25,8 @@ const (
 	minSendBytes       = 16 << 10
 	initialBufferBytes = 256 << 10
 	maxStepBytes       = 1 << 20
-	maxBufferBytes     = 8 << 20 // the stack advertises half of a receive buffer
+	maxSendBytes       = 4 << 20
+	maxReceiveBytes    = 8 << 20 // the stack advertises half of a receive buffer
 
 	// connectionBytes covers the smallest buffers, the endpoint and the goroutines of a connection.
 	connectionBytes = minReceiveBytes + minSendBytes + 16<<10
@@ -62,15 +63,15 @@ func newBudget(bytes int) *budget {
 // newBuffers takes over the sizing of a connection's buffers from the stack, which limits only each one by itself.
 func (b *budget) newBuffers(endpoint tcpip.Endpoint, h holder) (receive, send *socketBuffer) {
 	options := endpoint.SocketOptions()
-	receive = b.newBuffer(h, minReceiveBytes, options.SetReceiveBufferSize, func() bool { return receiveMemory(endpoint) == 0 })
-	send = b.newBuffer(h, minSendBytes, options.SetSendBufferSize, func() bool {
+	receive = b.newBuffer(h, minReceiveBytes, maxReceiveBytes, options.SetReceiveBufferSize, func() bool { return receiveMemory(endpoint) == 0 })
+	send = b.newBuffer(h, minSendBytes, maxSendBytes, options.SetSendBufferSize, func() bool {
 		return endpoint.Readiness(waiter.WritableEvents)&waiter.WritableEvents != 0 && !hasUnacknowledgedFIN(endpoint)
 	})
 	return receive, send
 }
 
-func (b *budget) newBuffer(h holder, minimum int, setSize func(int64, bool), fits func() bool) *socketBuffer {
-	s := &socketBuffer{budget: b, holder: h, minimum: minimum, setSize: setSize, fits: fits, size: minimum, since: time.Now()}
+func (b *budget) newBuffer(h holder, minimum, maximum int, setSize func(int64, bool), fits func() bool) *socketBuffer {
+	s := &socketBuffer{budget: b, holder: h, minimum: minimum, maximum: maximum, setSize: setSize, fits: fits, size: minimum, since: time.Now()}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	setSize(int64(minimum), true)
@@ -106,6 +107,7 @@ type socketBuffer struct {
 	budget  *budget
 	holder  holder
 	minimum int
+	maximum int
 	setSize func(bytes int64, notify bool)
 	fits    func() bool // whether the content fits, once the size is set to the minimum
 
@@ -128,7 +130,7 @@ func (s *socketBuffer) transferred(bytes int) {
 	if s.bytes += bytes; s.bytes >= s.minimum/2 {
 		s.lastBusy = now
 	}
-	if step := min(s.size, maxStepBytes); 0 < s.size && s.size < maxBufferBytes && s.bytes >= step/2 {
+	if step := min(s.size, maxStepBytes); 0 < s.size && s.size < s.maximum && s.bytes >= step/2 {
 		s.since, s.bytes = now, 0
 		if !s.grow(max(s.size+step, initialBufferBytes)) && !s.grow(s.size+step) {
 			s.budget.reclaim()

@@ -99,8 +99,8 @@ func TestOnlyEmptyBuffersShrink(t *testing.T) {
 	n := newTestNetwork(t)
 	caller := dialTestListener(t, n)
 	s := <-n.backlogOf(80)
-	for range 16 {
-		s.send.transferred(maxBufferBytes)
+	for range 8 {
+		s.send.transferred(maxSendBytes)
 	}
 	_, err := caller.Write([]byte{1})
 	require(t, err)
@@ -112,7 +112,7 @@ func TestOnlyEmptyBuffersShrink(t *testing.T) {
 	})
 	later := time.Now().Add(time.Hour)
 	n.budget.shrinkIdle(later)
-	if s.receive.currentSize() != initialBufferBytes || s.send.currentSize() != maxBufferBytes {
+	if s.receive.currentSize() != initialBufferBytes || s.send.currentSize() != maxSendBytes {
 		t.Fatalf("buffers with data have %d and %d bytes", s.receive.currentSize(), s.send.currentSize())
 	}
 

@@ -91,14 +91,12 @@ func newNetwork(budgetBytes int) (*network, error) {
 		udpSockets: map[uint16]*gonet.UDPConn{},
 	}
 	n.config.Store(&config{MTU: minMTU})
-	// The stack visits every segment in flight for each acknowledgment. Large segments keep that affordable on a long path.
-	n.SupportedGSOKind = stack.GVisorGSOSupported
 	// Unlike a listening socket, a forwarder cannot reuse the ports of a connection in TIME-WAIT.
 	timeWait := tcpip.TCPTimeWaitTimeoutOption(time.Second / 2)
 	for _, option := range []tcpip.SettableTransportProtocolOption{
 		&timeWait,
-		&tcpip.TCPReceiveBufferSizeRangeOption{Min: minReceiveBytes, Default: minReceiveBytes, Max: maxBufferBytes},
-		&tcpip.TCPSendBufferSizeRangeOption{Min: minSendBytes, Default: minSendBytes, Max: maxBufferBytes},
+		&tcpip.TCPReceiveBufferSizeRangeOption{Min: minReceiveBytes, Default: minReceiveBytes, Max: maxReceiveBytes},
+		&tcpip.TCPSendBufferSizeRangeOption{Min: minSendBytes, Default: minSendBytes, Max: maxSendBytes},
 	} {
 		if err := n.stack.SetTransportProtocolOption(tcp.ProtocolNumber, option); err != nil {
 			return nil, toError(err)
