@@ -111,7 +111,7 @@ final class OverlayEndpoint extends NioEndpoint {
                 }
             }
         } catch (ClosedSelectorException | ClosedChannelException e) {
-            // The acceptor has already been told to stop.
+            // The acceptor is already stopping.
         }
         return accepted != null ? accepted : SocketChannel.open(StandardProtocolFamily.UNIX);
     }
