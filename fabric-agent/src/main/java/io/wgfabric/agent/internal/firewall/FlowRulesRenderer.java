@@ -30,10 +30,10 @@ import java.util.stream.Stream;
  *   <li>{@code subnets}, one for each prefix length, has what is left of each subnet's reserve.
  *   <li>{@code exceeded} has the sources that have needed more, and {@code overflow} their new connections.
  * </ul>
+ *
+ * <p>The window's first flow exceeds the quota {@code first}, which makes {@code nft monitor} print a line.
  */
 final class FlowRulesRenderer {
-    /** The chain that makes {@code nft monitor} print a line when a window gets its first flow. */
-    private static final String ANNOUNCE_CHAIN = "flows_announce";
 
     /** The hook priority after the packet filter, its process-owned copy and the host's usual firewall. */
     private static final int AFTER_FILTERS = 120;
@@ -97,6 +97,7 @@ final class FlowRulesRenderer {
     }
 
     private void declare(long id) {
+        table.declare("quota", "first_" + id, "over 1 bytes;");
         table.declare("counter", "lost_" + id, "packets 0 bytes 0;");
         for (boolean v4 : FAMILIES) {
             String address = family(v4) + "_addr";
@@ -126,17 +127,19 @@ final class FlowRulesRenderer {
 
     private void addHooks(String interfaceName) {
         String overlay = NftablesTable.set(NftablesTable.quoted(WireGuardBackendFactory.allInterfaces(interfaceName)));
-        String inbound = "ct direction original goto " + Point.INBOUND.chain();
-        String denied = "ct direction original jump " + Point.DENIED.chain();
+        // The hooks see all packets of the host, so the cheapest condition comes first.
+        String request = "ct direction original ";
+        String inbound = "goto " + Point.INBOUND.chain();
+        String denied = request + "jump " + Point.DENIED.chain();
         List<Prefix> sites = config.forwarding().sites();
         hook("input")
-                .add("iifname " + overlay + " " + inbound)
+                .add(request + "iifname " + overlay + " " + inbound)
                 .add(
                         table.in("saddr", sites),
                         table.in("daddr", config.ownAddresses()),
-                        "iifname != \"lo\" " + inbound);
-        hook("forward").add("iifname " + overlay + " oifname != " + overlay + " " + inbound);
-        hook("postrouting").add("oifname " + overlay + " ct direction original goto " + Point.OUTBOUND.chain());
+                        request + "iifname != \"lo\" " + inbound);
+        hook("forward").add(request + "iifname " + overlay + " oifname != " + overlay + " " + inbound);
+        hook("postrouting").add(request + "oifname " + overlay + " goto " + Point.OUTBOUND.chain());
         table.chain(DropReason.POLICY.chain()).add(denied);
         table.chain(DropReason.UNROUTED.chain()).add("iifname " + overlay + " " + denied);
         table.chain(DropStatistics.REJECT_CHAIN).add(denied);
@@ -151,10 +154,6 @@ final class FlowRulesRenderer {
             table.chain(Point.OUTBOUND.chain())
                     .add(table.notIn("saddr", own), table.notIn("daddr", own), "jump flows_relayed");
         }
-        // The comment makes each window replace the rule, which resets its limit.
-        table.chain(ANNOUNCE_CHAIN)
-                .add(limit(1) + " meta nftrace set 1 goto flows_announced comment \"window " + window + '"');
-        table.chain("flows_announced").add("meta nftrace set 0");
     }
 
     private Chain hook(String hook) {
@@ -207,11 +206,16 @@ final class FlowRulesRenderer {
 
         Chain chain = table.chain(point.chain() + "_" + family(v4) + (hasPorts ? "_ports" : ""));
         if (point != Point.DENIED) {
-            chain.add("ct status confirmed " + isSeen + " return").add(isUnseen + " jump " + point.chain() + "_skip");
+            // Nearly all packets belong to a known flow, and leave after these two rules.
+            chain.add("ct status confirmed " + isSeen + " return");
+            if (hasPorts) {
+                chain.add("ct status & confirmed == 0 " + PacketFilterRenderer.IS_SYN + isSeen + count);
+            }
+            chain.add(isUnseen + " jump " + point.chain() + "_skip");
         }
         chain.add(isUnseen + " jump " + chain.name() + "_add");
         Chain add = table.chain(chain.name() + "_add")
-                .add("jump " + ANNOUNCE_CHAIN)
+                .add("quota name first_" + window)
                 .add(only(v4, table.in("saddr", config.pools())), isUnseen + " add @nodes" + takeShare + insert)
                 .add(
                         only(v4, table.notIn("saddr", config.pools())),

@@ -31,7 +31,7 @@ public final class NftablesFirewall {
 
     private final ProcessRunner runner;
     private final AtomicLong changeCount = new AtomicLong();
-    private final AtomicLong traceCount = new AtomicLong();
+    private final AtomicLong quotaEventCount = new AtomicLong();
     private final Map<String, Long> replacements = new HashMap<>();
     private final NftablesChangeFilter changeFilter = new NftablesChangeFilter();
     private final SystemEventMonitor monitor;
@@ -56,22 +56,24 @@ public final class NftablesFirewall {
     }
 
     private void onMonitorLine(String line) {
-        boolean isTrace = line.startsWith("trace ");
+        // The kernel reports an exceeded quota as if it had been added, outside any transaction.
+        boolean isQuotaEvent = line.startsWith("add quota ") && line.contains(" used ");
         boolean isFirst = monitorLines.getAndIncrement() == 0;
-        if (isTrace || isFirst || line.startsWith("# ERROR")) {
-            traceCount.incrementAndGet();
+        if (isQuotaEvent || isFirst || line.startsWith("# ERROR")) {
+            quotaEventCount.incrementAndGet();
         }
-        if ((!isTrace && changeFilter.isExternalChange(line)) || (isFirst && wasMonitorReplaced)) {
+        boolean isPacketEvent = isQuotaEvent || line.startsWith("trace ");
+        if ((!isPacketEvent && changeFilter.isExternalChange(line)) || (isFirst && wasMonitorReplaced)) {
             changeCount.incrementAndGet();
             listener.run();
         }
     }
 
     /**
-     * Replaces a monitor that has grown, since nft keeps memory for each rule that it prints. The caller must change a table
-     * until {@link #traceCount} is stable. The new monitor's first line then has the tables checked for missed changes.
+     * Replaces a monitor that has grown, since nft keeps memory for each rule that it prints. The new monitor's first line has
+     * the tables checked for missed changes.
      */
-    void limitMonitorMemory() {
+    private void limitMonitorMemory() {
         Process running = monitor.running();
         if (running != null && monitorLines.get() > MAX_MONITOR_LINES) {
             monitor.stop();
@@ -98,10 +100,10 @@ public final class NftablesFirewall {
         return changeCount.get();
     }
 
-    /** Returns a number that changes when a rule has traced a packet, or when the monitor may have missed that. */
-    long traceCount() {
+    /** Returns a number that changes when a packet has exceeded a quota, or when the monitor may have missed that. */
+    long quotaEventCount() {
         var unused = changeCount();
-        return monitorLines.get() > 0 ? traceCount.get() : traceCount.incrementAndGet();
+        return monitorLines.get() > 0 ? quotaEventCount.get() : quotaEventCount.incrementAndGet();
     }
 
     /** Returns how often a table was loaded as a whole, which empties its sets. */
@@ -121,6 +123,7 @@ public final class NftablesFirewall {
      * @return the reason why the rules are not active; empty on success
      */
     String apply(String table, NftablesRuleset rules) {
+        limitMonitorMemory();
         var unused = changeCount();
         boolean updated = tryUpdate(table, rules);
         if (updated) {

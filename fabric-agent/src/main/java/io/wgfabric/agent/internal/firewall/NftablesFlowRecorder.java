@@ -48,7 +48,7 @@ final class NftablesFlowRecorder implements FlowRecorder {
     private Window inherited = Window.EMPTY;
 
     // The firewall's counts when the window began.
-    private long traces;
+    private long quotaEvents;
     private long replacements;
 
     NftablesFlowRecorder(NftablesFirewall firewall, String interfaceName, String table) {
@@ -73,7 +73,7 @@ final class NftablesFlowRecorder implements FlowRecorder {
         if (before == null) {
             replacements = firewall.replacements(table);
             // Nothing announces the inherited window.
-            traces = -1;
+            quotaEvents = -1;
         }
         return error;
     }
@@ -120,7 +120,7 @@ final class NftablesFlowRecorder implements FlowRecorder {
     public boolean hasFlows() {
         return filter != null
                 && (extended == null
-                        || traces != firewall.traceCount()
+                        || quotaEvents != firewall.quotaEventCount()
                         || replacements != firewall.replacements(table));
     }
 
@@ -133,8 +133,8 @@ final class NftablesFlowRecorder implements FlowRecorder {
         if (current == null || failedWindows % retryInterval != 0) {
             return () -> Window.LOST;
         }
-        firewall.limitMonitorMemory();
-        traces = firewall.traceCount();
+
+        quotaEvents = firewall.quotaEventCount();
         long ended = window;
         unread.add(ended);
         window = Math.max(window + 1, nowMillis());
@@ -161,7 +161,7 @@ final class NftablesFlowRecorder implements FlowRecorder {
             return load(current.rules()).isEmpty() && extended != null;
         } catch (NetworkConfigException e) {
             LOGGER.log(Level.WARNING, "Cannot start a new window of flows: {0}", e.getMessage());
-            traces = -1;
+            quotaEvents = -1;
             return false;
         }
     }

@@ -21,9 +21,11 @@ public final class SystemEventMonitor {
 
     /**
      * Shell code that kills the monitoring command when standard input closes, which happens when the JVM exits. The shell
-     * closes its own output, so that the reader notices if the command dies.
+     * closes its own output, so that the reader notices if the command dies. Warnings are discarded, because they would
+     * fill an unread pipe and then block the command.
      */
-    private static final String KILL_ON_STDIN_EOF = " & monitor=$!; exec >&- 2>&-; read -r _; kill \"$monitor\"";
+    private static final String KILL_ON_STDIN_EOF =
+            " 2>/dev/null & monitor=$!; exec >&- 2>&-; read -r _; kill \"$monitor\"";
 
     private static final Duration MIN_RESTART_DELAY = Duration.ofMillis(500);
     private static final Duration MAX_RESTART_DELAY = Duration.ofMinutes(1);
