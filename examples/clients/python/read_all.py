@@ -16,7 +16,8 @@ client = wgfabric.ApiClient(
 paths = wgfabric.ClusterApi(client).get_api_specification()["paths"]
 for operation in (path["get"] for path in paths.values() if "get" in path):
     (tag,) = operation["tags"]
-    if tag != "Agent" and not any(parameter["required"] for parameter in operation.get("parameters", [])):
+    # These operations need the credential of a node or of a user, not that of an operator.
+    if tag not in ("Agent", "Account") and not any(parameter["required"] for parameter in operation.get("parameters", [])):
         method = re.sub("(?=[A-Z])", "_", operation["operationId"]).lower()
         result = getattr(getattr(wgfabric, tag + "Api")(client), method)()
         assert result is not None, method
