@@ -621,15 +621,6 @@
             <formatAnnotations/>
           </java>
         </configuration>
-        <executions>
-          <execution>
-            <id>format</id>
-            <phase>verify</phase>
-            <goals>
-              <goal>check</goal>
-            </goals>
-          </execution>
-        </executions>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -717,7 +708,7 @@
   </build>
 
   <profiles>
-    <!-- Adds Error Prone and NullAway, which slow down compilation. The stage 'verify' of .ci/run activates it. -->
+    <!-- Adds Error Prone, NullAway and the format check, which are slow. The stage 'verify' of .ci/run activates it. -->
     <profile>
       <id>lint</id>
       <build>
@@ -743,6 +734,19 @@
                 </path>
               </annotationProcessorPaths>
             </configuration>
+          </plugin>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>format</id>
+                <phase>verify</phase>
+                <goals>
+                  <goal>check</goal>
+                </goals>
+              </execution>
+            </executions>
           </plugin>
         </plugins>
       </build>
