@@ -41,9 +41,11 @@ final class MetricsReferenceGenerator {
                 Every manager records the joins, departures and key rotations of the whole cluster while it is running. Aggregate
                 managers with `max`, not `sum`: `max by (role) (increase(fabric_node_joins_total[1h]))`.
 
-                Metrics with a `node` label cover at most %d active nodes, starting with those that are offline or have a condition.
-                They exclude devices, offline laptops of signed-in users, and ephemeral peers that have no other function and no condition. Only a subnet router with a
-                standby reports `subnet_unreachable`.
+                Metrics with a `node` label cover at most %d active nodes, starting with those that are offline or report a problem
+                in `fabric_node_condition`. They leave out the nodes that are expected to come and go: devices, offline laptops of
+                signed-in users, and ordinary ephemeral peers that report no problem.
+
+                A subnet router reports the condition `subnet_unreachable` only if another router could take over its subnet.
                 %s
                 ## Agent metrics
 
