@@ -180,7 +180,7 @@ final class PeerCommand {
         private static String format(LocalNodeStatus status, Instant now, boolean wide) {
             StringBuilder out = new StringBuilder();
             out.append("Node " + status.name() + " (" + status.node() + "), role "
-                    + status.role().text() + ", cluster " + status.cluster() + "\n");
+                    + status.role().label() + ", cluster " + status.cluster() + "\n");
             out.append("Interface " + status.interfaceName() + (status.up() ? " is up" : " is DOWN") + " ("
                     + status.backend() + "), " + join(status.addresses(), ", ") + ", revision " + status.revision()
                     + "\n");
@@ -214,7 +214,7 @@ final class PeerCommand {
                                 : String.format(Locale.ROOT, "%.1fms", peer.roundTripMillis())));
                 if (wide) {
                     String slot = peer.slot().text();
-                    row.addAll(List.of(peer.node(), peer.role().text(), slot, join(peer.addresses(), ",")));
+                    row.addAll(List.of(peer.node(), peer.role().label(), slot, join(peer.addresses(), ",")));
                 }
                 table.row(row);
             }

@@ -9,17 +9,20 @@ public enum NodeRole implements TextEnum {
     /** A WireGuard client without an agent, such as a phone or router, that connects through a gateway. */
     DEVICE;
 
+    /** Returns the name to display, which is {@code manager} for {@link #MGMT}. */
+    public String label() {
+        return this == MGMT ? "manager" : text();
+    }
+
     /**
-     * Parses a role name. Accepts the values of {@link #text}, and also {@code manager} for {@link #MGMT}.
+     * Parses a role name. Accepts the values of {@link #text} and {@link #label}.
      *
      * @throws IllegalArgumentException if the text is not a role
      */
     public static NodeRole parse(String text) {
-        if (text.equals("manager")) {
-            return MGMT;
-        }
+
         for (NodeRole role : values()) {
-            if (role.text().equals(text)) {
+            if (role.text().equals(text) || role.label().equals(text)) {
                 return role;
             }
         }

@@ -31,7 +31,7 @@ final class CommandSubmitter {
     }
 
     CompletionStage<CommandOutcome> submit(String request, Command command) {
-        return fabric.submit(Actor.system("conductor"), new RequestId(request), command)
+        return fabric.submit(Actor.system("leader"), new RequestId(request), command)
                 .whenComplete((outcome, failure) -> {
                     if (failure != null) {
                         LOGGER.log(Level.DEBUG, "Command {0} was not committed: {1}", request, failure.getMessage());

@@ -90,7 +90,7 @@ final class NameGuard {
         }
         Message advice = token == null
                 ? MessageCode.HINT_IMPORT_UNDER_OTHER_NAME.with()
-                : MessageCode.HINT_ASK_FOR_NAMED_TOKEN.with(token.role().text(), name);
+                : MessageCode.HINT_ASK_FOR_NAMED_TOKEN.with(token.role().label(), name);
         return rejected(node, Reason.NOT_ALLOWED, MessageCode.NAME_PROTECTED, name, advice);
     }
 

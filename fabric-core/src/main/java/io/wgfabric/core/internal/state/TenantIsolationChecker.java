@@ -173,7 +173,7 @@ final class TenantIsolationChecker {
         }
         for (String tenant : own) {
             populated.add(tenant);
-            addMatch("role:" + (role == NodeRole.MGMT ? "manager" : role.text()), tenant);
+            addMatch("role:" + role.label(), tenant);
             tags.forEach(tag -> addMatch(PolicySelector.ofLabel(tag).toString(), tenant));
         }
         return own;

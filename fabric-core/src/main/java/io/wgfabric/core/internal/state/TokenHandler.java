@@ -229,7 +229,7 @@ final class TokenHandler {
         if (token == null) {
             return rejected(id, Reason.TOKEN_UNKNOWN, MessageCode.JOIN_TOKEN_NOT_FOUND, id);
         }
-        Message hint = MessageCode.SUFFIX_ASK_FOR_TOKEN.with(role.text());
+        Message hint = MessageCode.SUFFIX_ASK_FOR_TOKEN.with(role.label());
         return switch (token.stateAt(tx.time)) {
             case REVOKED -> rejected(id, Reason.TOKEN_REVOKED, MessageCode.TOKEN_REVOKED, id, hint);
             case EXPIRED -> rejected(id, Reason.TOKEN_EXPIRED, MessageCode.TOKEN_EXPIRED, id, token.expires(), hint);
@@ -237,7 +237,7 @@ final class TokenHandler {
             case NOT_YET_VALID ->
                 rejected(id, Reason.TOKEN_NOT_YET_VALID, MessageCode.TOKEN_NOT_YET_VALID, id, token.notBefore());
             case VALID -> {
-                String tokenRole = token.role().text();
+                String tokenRole = token.role().label();
                 yield token.role() == role
                         ? validateOwner(tx, token)
                         : rejected(
@@ -246,7 +246,7 @@ final class TokenHandler {
                                 MessageCode.TOKEN_WRONG_ROLE,
                                 id,
                                 tokenRole,
-                                role.text(),
+                                role.label(),
                                 hint);
             }
         };

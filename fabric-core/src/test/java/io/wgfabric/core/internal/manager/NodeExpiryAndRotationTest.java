@@ -142,7 +142,7 @@ class NodeExpiryAndRotationTest {
         assertFalse(isMember());
         RemovedNode removed = fabric.view().removedNode(NODE).orElseThrow();
         assertEquals("ephemeral node offline for 300 s", removed.cause());
-        assertEquals(Actor.system("conductor"), removed.by());
+        assertEquals(Actor.system("leader"), removed.by());
     }
 
     @Test
@@ -241,7 +241,7 @@ class NodeExpiryAndRotationTest {
         AuditEntry last = audit.get(audit.size() - 1);
         assertEquals("end-quarantine", last.action());
         assertEquals("accepted", last.outcome());
-        assertEquals(Actor.system("conductor"), last.actor());
+        assertEquals(Actor.system("leader"), last.actor());
         long entries = last.number();
         advance(Duration.ofSeconds(5));
         assertEquals(

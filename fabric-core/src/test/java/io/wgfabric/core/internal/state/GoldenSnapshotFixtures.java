@@ -531,7 +531,7 @@ public final class GoldenSnapshotFixtures {
                                 true,
                                 new Revision(42),
                                 LATER,
-                                Actor.system("conductor"),
+                                Actor.system("leader"),
                                 "m2",
                                 new RequestId("r-2"),
                                 "remove-node",

@@ -201,7 +201,7 @@ public final class JoinClient {
         }
         if (token.role() != options.role()) {
             String command = token.role() == NodeRole.MGMT ? "fabric server join" : "fabric peer join";
-            String message = "token is for role " + token.role().text() + "; use it with '" + command + "'";
+            String message = "token is for role " + token.role().label() + "; use it with '" + command + "'";
             throw new ControlPlaneException(403, Reason.TOKEN_WRONG_ROLE.slug(), message);
         }
         return token;

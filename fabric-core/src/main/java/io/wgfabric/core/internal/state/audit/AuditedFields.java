@@ -109,7 +109,7 @@ final class AuditedFields {
     private void addNode(Node node) {
         add("name", node.name());
         add("nameApproved", !node.isSelfNamed());
-        add("role", node.role());
+        add("role", node.role().label());
         add("state", node.state());
         add("addresses", node.addresses());
         add("tags", node.tags());
@@ -130,7 +130,7 @@ final class AuditedFields {
     }
 
     private void addToken(Token token) {
-        add("role", token.role());
+        add("role", token.role().label());
         add("uses", token.uses() == 0 ? "unlimited" : token.uses());
         add("notBefore", token.notBefore().isAfter(token.created()) ? token.notBefore() : null);
         add("expires", token.expires());
