@@ -54,7 +54,7 @@ func main() {
 	fmt.Println("token is", revoked.JSON200.State)
 
 	policy := wgfabric.AccessPolicy{Rules: []wgfabric.AccessRule{{From: []string{"tag:web"}, To: []string{"tag:db"}}}}
-	impact, err := client.TestPolicyWithResponse(ctx, policy)
+	impact, err := client.TestPolicyWithResponse(ctx, nil, policy)
 	check(err)
 	fmt.Printf("policy has %d rule\n", impact.JSON200.Rules)
 

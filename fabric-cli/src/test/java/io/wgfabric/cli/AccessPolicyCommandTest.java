@@ -89,6 +89,8 @@ class AccessPolicyCommandTest extends ClusterTestBase {
         run(0, "policy", "set", writePolicy("rules: []"));
 
         assertTrue(run(1, "policy", "set", writePolicy(stale)).contains("is based on version 1"));
+        assertTrue(run(1, "policy", "set", "--dry-run", writePolicy(stale)).contains("is based on version 1"));
+        assertTrue(run(0, "policy", "test", "--force", writePolicy(stale)).contains("no node matches tag:web"));
         String current = run(0, "policy", "show");
         assertFalse(current.contains("5432"));
 
@@ -273,8 +275,12 @@ class AccessPolicyCommandTest extends ClusterTestBase {
 
         assertTrue(run(1, "policy", "revert", "0").contains("--merge-tenants"));
         assertTrue(run(1, "apply", "--yes", writePolicy("policy: none")).contains("--merge-tenants"));
+        assertTrue(
+                run(1, "apply", "--dry-run", writePolicy("policy: {rules: []}")).contains("--merge-tenants"));
         String merging = writePolicy(tenants + "  - {name: all, from: ['*'], to: ['*']}");
         assertTrue(run(1, "policy", "set", merging).contains("rule 3 (all)"));
+        assertEquals(run(1, "policy", "set", merging), run(1, "policy", "set", "--dry-run", merging));
+        run(0, "policy", "set", "--dry-run", "--merge-tenants", merging);
         assertTrue(run(0, "policy", "explain", "a", "b", "tcp/22").startsWith("denied"));
 
         run(0, "policy", "set", merging, "--merge-tenants");

@@ -69,8 +69,9 @@ class FlowsBrowserTest extends BrowserTestBase {
         fabric.flows.reportOverflow("laptop", 900);
         navigate(page, "Access policy");
         Locator editor = page.getByLabel("Policy (YAML)");
-        editor.fill("rules:\n  - {from: [tag:web, user:alice], to: [tag:db]}");
+        editor.fill("rules:\n  - {from: [tag:web, user:alice], to: [tag:db, tag:bd]}");
         button(page, "Test").click();
+        assertThat(page.getByText("No node matches tag:bd.")).isVisible();
         assertThat(page.getByText("would deny none")).isVisible();
 
         editor.fill("rules:\n  - {from: [tag:web], to: [tag:db]}");

@@ -4,13 +4,10 @@ import static io.wgfabric.cli.output.CountFormat.pluralize;
 
 import io.wgfabric.api.policy.FlowResult;
 import io.wgfabric.cli.flows.FlowFormatter;
-import io.wgfabric.cli.output.OutputPrinter;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.output.YamlCodec;
 import io.wgfabric.cli.support.AbstractApiCommand;
-import io.wgfabric.cli.support.ApiClientOptions;
-import io.wgfabric.cli.support.InputFile;
 import io.wgfabric.cli.support.InputFileOption;
 import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.manager.client.FabricClientException;
@@ -68,49 +65,38 @@ public final class AccessPolicyCommand {
     private static final Pattern VERSION_COMMENT =
             Pattern.compile("^# version ([0-9]{1,9}), set by ", Pattern.MULTILINE);
 
-    private static YamlDocument read(InputFile file) throws IOException {
-        return StrictYamlParser.parse(file.read(PolicyFile.MAX_BYTES), file.toString(), "rules");
-    }
-
-    /** A command that replaces the access policy. */
+    /** A command that replaces the access policy, or checks whether it could. */
     abstract static class ReplaceCommand extends AbstractApiCommand {
         @Option(
                 names = "--merge-tenants",
                 description = "Confirm a change that connects tenants or removes the rules of a tenant.")
         boolean mergeTenants;
-
-        @Mixin
-        RolloutOption rollout = new RolloutOption();
     }
 
-    @Command(
-            name = "set",
-            description = {
-                "Apply an access policy if its tests pass. Traffic that no rule allows is denied.",
-                FILE_FORMAT
-            },
-            footer = {"  fabric policy set -f policy.yaml --dry-run", "  fabric policy set -f policy.yaml"})
-    static final class SetCommand extends ReplaceCommand {
+    /** A command that reads the new policy from a file. */
+    abstract static class FileCommand extends ReplaceCommand {
         @Mixin
         private InputFileOption input = new InputFileOption();
 
         @Option(
                 names = "--force",
-                description = "Apply a file from 'fabric policy show' although the policy has changed since then.")
+                description = "Accept a file from 'fabric policy show' although the policy has changed since then.")
         private boolean force;
 
-        @Option(
-                names = "--dry-run",
-                description = "Run the policy's tests and list the recorded flows that it would deny. Changes nothing.")
-        private boolean dryRun;
+        YamlDocument read() throws IOException {
+            return StrictYamlParser.parse(
+                    input.file().read(PolicyFile.MAX_BYTES), input.file().toString(), "rules");
+        }
 
-        private ManagerResponse<PolicyImpact> apply() throws IOException {
-            YamlDocument document = read(input.file());
+        ManagerResponse<PolicyImpact> send(YamlDocument document, boolean dryRun) throws IOException {
             var unused = PolicyFile.read(document); // An invalid file is a usage error.
             Matcher comment = VERSION_COMMENT.matcher(document.text());
             String version = !force && comment.find() ? comment.group(1) : null;
+            var body = new YamlBody(document.text());
             try {
-                return client.api().setRawPolicy(new YamlBody(document.text()), mergeTenants, version);
+                return dryRun
+                        ? client.api().testRawPolicy(body, mergeTenants, version)
+                        : client.api().setRawPolicy(body, mergeTenants, version);
             } catch (FabricClientException e) {
                 if (e.status() == HttpURLConnection.HTTP_PRECON_FAILED) {
                     throw new IOException(
@@ -123,13 +109,46 @@ public final class AccessPolicyCommand {
             }
         }
 
+        /** Prints the results of the policy's tests and its effect on the recorded flows. */
+        void preview() throws IOException {
+            YamlDocument document = read();
+            ManagerResponse<PolicyImpact> impact = send(document, true);
+            if (!impact.value().failures().isEmpty()) {
+                printer.print(impact, effect -> String.join("\n", effect.failures()) + "\n");
+                exitStatus = 1;
+                return;
+            }
+            ManagerResponse<FlowResult> denied = deniedFlows(client.api(), PolicyFile.read(document), Map.of());
+            printer.print(
+                    ((ObjectNode) impact.json()).deepCopy().set("deniedFlows", denied.json()),
+                    () -> "The policy is valid: " + formatSummary(impact.value())
+                            + FlowFormatter.preview(denied.value()));
+        }
+    }
+
+    @Command(
+            name = "set",
+            description = {
+                "Apply an access policy if its tests pass. Traffic that no rule allows is denied.",
+                FILE_FORMAT
+            },
+            footer = {"  fabric policy set -f policy.yaml --dry-run", "  fabric policy set -f policy.yaml"})
+    static final class SetCommand extends FileCommand {
+        @Mixin
+        private RolloutOption rollout = new RolloutOption();
+
+        @Option(
+                names = "--dry-run",
+                description = "Run all checks, and list the recorded flows that it would deny. Changes nothing.")
+        private boolean dryRun;
+
         @Override
         protected void run() throws IOException {
             if (dryRun) {
-                exitStatus = preview(input.file(), client, printer);
+                preview();
                 return;
             }
-            printer.print(apply(), effect -> "Applied the policy: " + formatSummary(effect));
+            printer.print(send(read(), false), effect -> "Applied the policy: " + formatSummary(effect));
             rollout.report(client.api(), printer);
         }
     }
@@ -137,7 +156,13 @@ public final class AccessPolicyCommand {
     private static String formatSummary(PolicyImpact effect) {
         int tests = effect.tests();
         return pluralize(effect.rules(), "rule") + (tests == 0 ? "" : ", " + pluralize(tests, "test") + " passed")
-                + ".\n" + formatImpact(effect);
+                + ".\n" + formatImpact(effect) + formatWarnings(effect);
+    }
+
+    static String formatWarnings(PolicyImpact effect) {
+        return effect.unmatchedSelectors().stream()
+                .map(selector -> "Warning: no node matches " + selector + ".\n")
+                .collect(Collectors.joining());
     }
 
     private static String formatImpact(PolicyImpact effect) {
@@ -154,31 +179,11 @@ public final class AccessPolicyCommand {
                 FILE_FORMAT
             },
             footer = "  fabric policy test -f policy.yaml")
-    static final class TestCommand extends AbstractApiCommand {
-        @Mixin
-        private InputFileOption input = new InputFileOption();
-
+    static final class TestCommand extends FileCommand {
         @Override
         protected void run() throws IOException {
-            exitStatus = preview(input.file(), client, printer);
+            preview();
         }
-    }
-
-    /** Prints the results of a policy's tests and its effect on the recorded flows. Returns the exit status. */
-    private static int preview(InputFile input, ApiClientOptions client, OutputPrinter printer) throws IOException {
-        PolicyFile file = PolicyFile.read(read(input));
-        ManagerResponse<PolicyImpact> impact = client.api().testPolicy(file.policy());
-        List<String> failures = impact.value().failures();
-        if (!failures.isEmpty()) {
-            printer.print(
-                    impact, effect -> failures.stream().map(file::locate).collect(Collectors.joining("\n", "", "\n")));
-            return 1;
-        }
-        ManagerResponse<FlowResult> denied = deniedFlows(client.api(), file, Map.of());
-        printer.print(
-                ((ObjectNode) impact.json()).deepCopy().set("deniedFlows", denied.json()),
-                () -> "The policy is valid: " + formatSummary(impact.value()) + FlowFormatter.preview(denied.value()));
-        return 0;
     }
 
     /** Returns the recorded flows that a policy, or else the active one, would deny if nodes had the given tags. */
@@ -272,6 +277,9 @@ public final class AccessPolicyCommand {
             footer = {"  fabric policy revert", "  fabric policy revert 0      remove the policy and allow all traffic"
             })
     static final class RevertCommand extends ReplaceCommand {
+        @Mixin
+        private RolloutOption rollout = new RolloutOption();
+
         @Parameters(
                 arity = "0..1",
                 paramLabel = "VERSION",

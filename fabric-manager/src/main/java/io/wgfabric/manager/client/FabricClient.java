@@ -221,7 +221,7 @@ public interface FabricClient {
      */
     ManagerResponse<PolicyImpact> removePolicy(boolean mergeTenants, @Nullable String ifMatch);
 
-    /** Tests an access policy without applying it. Runs the policy's tests and returns its impact. */
+    /** A dry run of {@link #setPolicy(AccessPolicy)}. It returns failed tests, and throws any other rejection. */
     ManagerResponse<PolicyImpact> testPolicy(AccessPolicy policy);
 
     /** Explains whether a connection between nodes or addresses is allowed on a port such as {@code tcp/5432}. */

@@ -80,8 +80,9 @@ export function policyEditor(context) {
       return false;
     }
     render(preview, ...(denied ? deniedFlows(denied) : []));
-    output.className = `notice ${valid ? "good" : "grave"}`;
-    output.textContent = valid ? describeImpact(impact) : `Rejected: ${impact.failures.join("; ")}`;
+    const warnings = (impact.unmatchedSelectors ?? []).map((selector) => ` No node matches ${selector}.`).join("");
+    output.className = `notice ${!valid ? "grave" : warnings ? "mild" : "good"}`;
+    output.textContent = valid ? describeImpact(impact) + warnings : `Rejected: ${impact.failures.join("; ")}`;
     return denied;
   }
 

@@ -1,6 +1,5 @@
 package io.wgfabric.core.internal.service;
 
-import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.internal.state.Cluster;
@@ -13,9 +12,7 @@ import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
-import io.wgfabric.core.internal.replica.ReplicatedStateView;
 import io.wgfabric.core.internal.state.EntityTags;
-import io.wgfabric.core.internal.state.FabricStateMachine;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -84,14 +81,6 @@ public final class DefaultPolicyStore implements PolicyStore {
             requirePassingTests(command.policy(), fabric.view(), locate);
         }
         return fabric.submit(actor, request, command).thenApplyAsync(DefaultPolicyStore::version, fabric.workers());
-    }
-
-    /** Throws the rejection that storing the policy would cause if it grants access to a self-chosen node name. */
-    public static void requireApprovedNames(AccessPolicy policy, FabricStateView view, Actor actor) {
-        FabricStateMachine.checkReferences(((ReplicatedStateView) view).state(), actor, policy.nodeNames())
-                .ifPresent(rejection -> {
-                    throw new CommandRejectedException(rejection);
-                });
     }
 
     private static void requirePassingTests(AccessPolicy policy, FabricStateView view, UnaryOperator<String> locate) {

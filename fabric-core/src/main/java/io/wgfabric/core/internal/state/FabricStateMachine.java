@@ -5,7 +5,6 @@ import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Message;
-import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.security.Actor;
@@ -18,9 +17,6 @@ import io.wgfabric.core.internal.state.model.CommandEnvelope;
 import io.wgfabric.core.internal.state.model.FabricState;
 import io.wgfabric.core.internal.state.model.IdempotencyTable;
 import java.time.Instant;
-import java.util.Objects;
-import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * The cluster's replicated state machine. It is a pure, total function from a state and a command envelope to a new
@@ -109,13 +105,6 @@ public final class FabricStateMachine {
                 tx.toState(
                         requests, routine ? state.audit() : updatedChain, routine ? updatedChain : state.nodeAudit()),
                 outcome);
-    }
-
-    /** Returns the rejection that a command would get for referring to these node names, if any. Changes nothing. */
-    public static Optional<CommandRejection> checkReferences(FabricState state, Actor actor, Stream<NodeName> names) {
-        var tx = new StateTransaction(state, state.revision(), state.time(), actor);
-        return Optional.ofNullable(NameGuard.validateReferences(tx, "", names))
-                .map(result -> new CommandRejection(Objects.requireNonNull(result.reason()), result.message()));
     }
 
     /** Returns whether a command belongs in the separate audit log for routine operations. */

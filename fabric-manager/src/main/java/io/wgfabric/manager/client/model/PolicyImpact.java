@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
  * @param rules the number of rules in the policy
  * @param tests the number of tests in the policy
  * @param failures the policy tests that fail; any failure causes the policy to be rejected
+ * @param unmatchedSelectors the selectors that match no active node; a long list is truncated
  * @param pairs the number of ordered node pairs
  * @param pairsLosingAccess the number of pairs that would lose some access; absent if there are too many to compare
  * @param pairsGainingAccess the number of pairs that would gain some access
@@ -17,6 +18,7 @@ public record PolicyImpact(
         int rules,
         int tests,
         List<String> failures,
+        List<String> unmatchedSelectors,
         @Nullable Long pairs,
         @Nullable Long pairsLosingAccess,
         @Nullable Long pairsGainingAccess) {}

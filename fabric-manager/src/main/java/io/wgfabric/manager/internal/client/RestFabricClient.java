@@ -402,7 +402,7 @@ public final class RestFabricClient implements FabricClient {
     @Override
     public ManagerResponse<PolicyImpact> setPolicy(
             AccessPolicy policy, boolean mergeTenants, @Nullable String ifMatch) {
-        return conditional(ifMatch).call("PUT", policyPath(mergeTenants), policy, PolicyImpact.class);
+        return setRawPolicy(policy, mergeTenants, ifMatch);
     }
 
     /** Sets the access policy from a JSON tree or a {@link ControlPlaneClient.YamlBody}, unchanged. Admins only. */
@@ -426,7 +426,13 @@ public final class RestFabricClient implements FabricClient {
 
     @Override
     public ManagerResponse<PolicyImpact> testPolicy(AccessPolicy policy) {
-        return call("POST", "/v1/policy/test", policy, PolicyImpact.class);
+        return testRawPolicy(policy, false, null);
+    }
+
+    /** A dry run of {@link #setRawPolicy}. */
+    public ManagerResponse<PolicyImpact> testRawPolicy(Object policy, boolean mergeTenants, @Nullable String ifMatch) {
+        return conditional(ifMatch)
+                .call("POST", "/v1/policy/test?merge-tenants=" + mergeTenants, policy, PolicyImpact.class);
     }
 
     @Override

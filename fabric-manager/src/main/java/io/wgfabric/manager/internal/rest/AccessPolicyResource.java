@@ -13,6 +13,7 @@ import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
+import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.access.PolicyEvaluator;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.service.DefaultPolicyStore;
@@ -31,6 +32,7 @@ import io.wgfabric.protocol.internal.access.TrafficSourceOrDestination;
 import io.wgfabric.protocol.internal.wire.CallerResponse;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -191,10 +193,20 @@ final class AccessPolicyResource {
 
     void test(RestExchange exchange) {
         PolicyFile file = parsePolicy(exchange);
+        Command command = toCommand(file, exchange);
         support.respondToRead(exchange, read -> {
-            DefaultPolicyStore.requireApprovedNames(file.policy(), read.view(), exchange.actor());
-            return impact(file, activePolicy(read.view()).orElse(null), read.view());
+            PolicyImpact impact = impact(file, activePolicy(read.view()).orElse(null), read.view());
+            if (impact.failures().isEmpty()) {
+                // The caller is not the actor, because a viewer may test a policy that only an admin can set.
+                var unused = context.fabric().preview(List.of(Map.entry(Actor.system("dry-run"), command)));
+            }
+            return impact;
         });
+    }
+
+    private static Command.SetPolicy toCommand(PolicyFile file, RestExchange exchange) {
+        return new Command.SetPolicy(
+                file.policy(), exchange.booleanParam("merge-tenants"), exchange.ifMatch(), file.text());
     }
 
     private static PolicyFile parsePolicy(RestExchange exchange) {
@@ -211,6 +223,7 @@ final class AccessPolicyResource {
                 policy.rules().size(),
                 policy.tests().size(),
                 check.runTests().stream().map(file::locate).toList(),
+                PolicyProblemDetector.unmatchedSelectors(policy, view),
                 change == null ? null : change.pairs(),
                 change == null ? null : change.newlyDenied(),
                 change == null ? null : change.newlyAllowed());
@@ -218,8 +231,7 @@ final class AccessPolicyResource {
 
     void set(RestExchange exchange) {
         PolicyFile file = parsePolicy(exchange);
-        var command = new Command.SetPolicy(
-                file.policy(), exchange.booleanParam("merge-tenants"), exchange.ifMatch(), file.text());
+        Command.SetPolicy command = toCommand(file, exchange);
         respondWithImpact(
                 exchange,
                 file.policy(),

@@ -40,14 +40,26 @@ final class PolicyProblemDetector {
     private static @Nullable PolicyProblems evaluate(Input input) {
         List<String> failed = new PolicyEvaluator(input.policy(), input.nodes())
                 .runTests().stream().limit(MAX_REPORTED).toList();
-        List<String> unmatched = input.policy()
+        List<String> unmatched = unmatchedSelectors(input);
+        return failed.isEmpty() && unmatched.isEmpty() ? null : new PolicyProblems(failed, unmatched);
+    }
+
+    /** Returns the selectors of any policy that should match a current node, but do not. */
+    static List<String> unmatchedSelectors(AccessPolicy policy, FabricStateView view) {
+        return unmatchedSelectors(new Input(
+                policy,
+                PolicyEvaluator.activeNodes(view),
+                view.cluster().orElseThrow().pools()));
+    }
+
+    private static List<String> unmatchedSelectors(Input input) {
+        return input.policy()
                 .selectors()
                 .distinct()
                 .filter(selector -> isUnmatched(selector, input))
                 .limit(MAX_REPORTED)
                 .map(PolicySelector::toString)
                 .toList();
-        return failed.isEmpty() && unmatched.isEmpty() ? null : new PolicyProblems(failed, unmatched);
     }
 
     private static boolean isUnmatched(PolicySelector selector, Input input) {

@@ -470,7 +470,9 @@ final class RestRouteTable {
                         .returns(PolicyImpact.class),
                 route(POST, "/v1/policy/test", policies::test, VIEWER, MANAGER)
                         .named(ApiTag.POLICY, "testPolicy")
-                        .describedAs("Previews the effect of an access policy without applying it." + ALSO_YAML)
+                        .describedAs("Checks an access policy as setPolicy does, without applying it." + ALSO_YAML)
+                        .query("merge-tenants", boolean.class, "Confirm a change that ends the isolation of tenants.")
+                        .conditional()
                         .accepts(AccessPolicy.class)
                         .returns(PolicyImpact.class)
                         .withoutIdempotencyKey(),
