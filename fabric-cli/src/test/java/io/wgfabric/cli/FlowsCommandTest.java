@@ -8,6 +8,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.policy.FlowQuery;
 import io.wgfabric.api.policy.FlowRecord;
 import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.manager.internal.server.ClusterTestBase;
@@ -90,6 +91,13 @@ class FlowsCommandTest extends ClusterTestBase {
         assertFlows("flows --reporter job", "job web tcp/22");
         assertFlows("flows --denied", "job web tcp/22");
         assertFlows("flows --until 1h");
+        assertFlows("flows --to DB.fabric.internal. --reporter web.fabric.internal", "web db tcp/5432");
+        assertExitCode(2, CapturedCliResult.executeIn(root.resolve("m1"), "flows", "--to", "db.example.com"));
+        assertFlows("flows --port 22 --since 2000-01-31", "job web tcp/22");
+        assertEquals(
+                "[tcp/53, udp/53]", FlowQuery.ALL.withPort("53").portRanges().toString());
+        assertFlows("flows --until 2000-01-31");
+        assertPrints("audit --since 2000-01-31 --subject m1", "+role=manager");
         assertFlows("flows --since 2999-01-01T00:00:00Z");
         assertPrints("flows --limit 1", "More flows may match");
         assertPrints("flows --to bd", "No current node is named bd");

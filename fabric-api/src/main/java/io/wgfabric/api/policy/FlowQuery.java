@@ -2,6 +2,8 @@ package io.wgfabric.api.policy;
 
 import io.wgfabric.api.net.PortRange;
 import java.time.Instant;
+import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param from selects the source as it was at the time of the connection; a bare word is a node's name or ID
  * @param to selects the destination in the same way
- * @param port the protocol and destination ports
+ * @param port the destination ports: a {@link PortRange}, or one without a protocol for both TCP and UDP
  * @param since selects the windows that ended at or after this time
  * @param until selects the windows that started before this time
  * @param allowed true for allowed connections, false for denied ones
@@ -23,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 public record FlowQuery(
         @Nullable PolicySelector from,
         @Nullable PolicySelector to,
-        @Nullable PortRange port,
+        @Nullable String port,
         @Nullable Instant since,
         @Nullable Instant until,
         @Nullable Boolean allowed,
@@ -31,12 +33,13 @@ public record FlowQuery(
         int limit) {
     public static final int MAX_LIMIT = 1_000;
 
-    /** Selects the latest 100 records. */
+    /** Selects up to 100 recent records. */
     public static final FlowQuery ALL = new FlowQuery(null, null, null, null, null, null, null, 100);
 
     public FlowQuery {
         from = asNode(from);
         to = asNode(to);
+        var unused = parsePorts(port);
         if (limit < 1 || limit > MAX_LIMIT) {
             throw new IllegalArgumentException("'limit' must be between 1 and " + MAX_LIMIT);
         }
@@ -51,6 +54,18 @@ public record FlowQuery(
                 : selector;
     }
 
+    private static List<PortRange> parsePorts(@Nullable String text) {
+        Stream<String> ranges = text == null
+                ? Stream.of("tcp", "udp", "icmp")
+                : text.matches("[0-9-]+") ? Stream.of("tcp/" + text, "udp/" + text) : Stream.of(text);
+        return ranges.map(PortRange::parse).toList();
+    }
+
+    /** Returns the ranges that {@link #port()} selects. */
+    public List<PortRange> portRanges() {
+        return parsePorts(port);
+    }
+
     /** Returns a copy for the sources that a node name or {@link PolicySelector} matches. */
     public FlowQuery withFrom(String selector) {
         return new FlowQuery(PolicySelector.parse(selector), to, port, since, until, allowed, reporter, limit);
@@ -61,9 +76,9 @@ public record FlowQuery(
         return new FlowQuery(from, PolicySelector.parse(selector), port, since, until, allowed, reporter, limit);
     }
 
-    /** Returns a copy for a {@link PortRange}, such as {@code tcp/5432}. */
+    /** Returns a copy for destination ports, such as {@code tcp/5432} or {@code 53}. */
     public FlowQuery withPort(String range) {
-        return new FlowQuery(from, to, PortRange.parse(range), since, until, allowed, reporter, limit);
+        return new FlowQuery(from, to, range, since, until, allowed, reporter, limit);
     }
 
     public FlowQuery withSince(Instant time) {

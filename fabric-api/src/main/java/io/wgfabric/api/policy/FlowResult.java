@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
  * The answer to a query of the flow logs. Immutable.
  *
  * @param records one for each source, destination, port, verdict and rule, the most recently seen first
- * @param truncated whether more records match, or the search ran out of time; narrow the query to see the rest
+ * @param truncated whether more records match, or the search ran out of time; narrow the query to see the rest.
+ *     Each node has an equal share of a truncated result, for its most recent records
  * @param dropped the number of connections in the time range that were not recorded, whatever the other filters are
  * @param drops at most 20 parts of that number, starting with the largest one of each reporter
  * @param history the state of the responding manager's history

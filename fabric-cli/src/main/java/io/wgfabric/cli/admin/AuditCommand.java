@@ -321,7 +321,8 @@ public final class AuditCommand extends AbstractApiCommand {
                 names = "--since",
                 paramLabel = "TIME",
                 converter = TimeFormat.PastTimeConverter.class,
-                description = "Only entries from this age or time on, e.g. 24h or 2027-01-31T08:00:00Z.")
+                description = "Only entries from this age or time on, e.g. 24h, 2027-01-31 (00:00 UTC) or"
+                        + " 2027-01-31T08:00:00Z.")
         private @Nullable Instant since;
 
         @Option(

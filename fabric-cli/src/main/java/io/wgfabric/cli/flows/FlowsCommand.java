@@ -1,6 +1,5 @@
 package io.wgfabric.cli.flows;
 
-import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.policy.FlowQuery;
 import io.wgfabric.api.policy.FlowResult;
 import io.wgfabric.api.policy.PolicySelector;
@@ -11,6 +10,9 @@ import io.wgfabric.manager.client.ManagerResponse;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.time.Instant;
+import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -28,11 +30,13 @@ import picocli.CommandLine.Option;
             "  fabric flows --denied --since 15m"
         })
 public final class FlowsCommand extends AbstractApiCommand {
+    private static final Pattern DNS_NAME = Pattern.compile("([a-z0-9-]+)\\.([0-9.-]*[a-z][a-z0-9.-]*?)\\.?");
+
     @Option(
             names = "--from",
             paramLabel = "SOURCE",
-            description = "Source as it was at that time: a node name or ID, an address or subnet, or a policy"
-                    + " selector such as tag:web or user:alice.")
+            description = "Source as it was at that time: a node's name, DNS name or ID, an address or subnet, or a"
+                    + " policy selector such as tag:web or user:alice.")
     private @Nullable String from;
 
     @Option(names = "--to", paramLabel = "DESTINATION", description = "Destination, in the same forms as --from.")
@@ -40,15 +44,16 @@ public final class FlowsCommand extends AbstractApiCommand {
 
     @Option(
             names = "--port",
-            paramLabel = "PROTO/PORT",
-            description = "Protocol and destination ports, e.g. tcp/5432, udp/8000-8100, tcp or icmp.")
+            paramLabel = "PORT",
+            description = "Destination ports, e.g. tcp/5432, udp/8000-8100, tcp, icmp, or 53 for TCP and UDP.")
     private @Nullable String port;
 
     @Option(
             names = "--since",
             paramLabel = "TIME",
             converter = TimeFormat.PastTimeConverter.class,
-            description = "Start of the period, e.g. 24h or 2027-01-31T08:00:00Z. Default: the whole history.")
+            description = "Start of the period, e.g. 24h, 2027-01-31 (00:00 UTC) or 2027-01-31T08:00:00Z."
+                    + " Default: the whole history.")
     private @Nullable Instant since;
 
     @Option(
@@ -76,13 +81,13 @@ public final class FlowsCommand extends AbstractApiCommand {
     @Override
     protected void run() throws IOException {
         var query = new FlowQuery(
-                from == null ? null : PolicySelector.parse(from),
-                to == null ? null : PolicySelector.parse(to),
-                port == null ? null : PortRange.parse(port),
+                from == null ? null : PolicySelector.parse(unqualify(from, "node:")),
+                to == null ? null : PolicySelector.parse(unqualify(to, "node:")),
+                port,
                 since,
                 until,
                 denied ? Boolean.FALSE : null,
-                reporter,
+                reporter == null ? null : unqualify(reporter, ""),
                 limit);
         ManagerResponse<FlowResult> response = client.api().queryFlows(query);
         FlowResult result = response.value();
@@ -96,9 +101,23 @@ public final class FlowsCommand extends AbstractApiCommand {
         } else if (result.records().isEmpty() && printer.isTable()) {
             warnOfUnknownNode(query.from());
             warnOfUnknownNode(query.to());
-            warnOfUnknownNode(reporter == null ? null : PolicySelector.parse("node:" + reporter));
+            warnOfUnknownNode(reporter == null ? null : PolicySelector.parse("node:" + query.reporter()));
         }
         FlowFormatter.coverage(result).forEach(printer::note);
+    }
+
+    /** Replaces a node's DNS name with a prefix and the node's name. Returns any other text unchanged. */
+    private String unqualify(String text, String prefix) throws IOException {
+        Matcher name = DNS_NAME.matcher(text.toLowerCase(Locale.ROOT));
+        if (!name.matches()) {
+            return text;
+        }
+        String domain = client.api().getDns().value().domain();
+        if (!name.group(2).equals(domain)) {
+            throw new IllegalArgumentException(
+                    "a DNS name must have the form NODE." + domain + "; for any other host, use its address");
+        }
+        return prefix + name.group(1);
     }
 
     /** Keeps a misspelled name from passing for proof that there was no connection. */

@@ -61,13 +61,20 @@ public final class TimeFormat {
         }
     }
 
-    /** Accepts a timestamp, or an age such as {@code 24h}. */
+    /** Accepts a timestamp, a date for its start in UTC, or an age such as {@code 24h}. */
     public static final class PastTimeConverter implements ITypeConverter<Instant> {
         @Override
         public Instant convert(String text) {
-            return text.contains("-")
-                    ? new InstantConverter().convert(text)
-                    : Instant.now().minus(new DurationConverter().convert(text));
+            try {
+                if (!text.contains("-")) {
+                    return Instant.now().minus(parseDuration(text));
+                }
+                return OffsetDateTime.parse(text.contains(":") ? text : text + "T00:00Z")
+                        .toInstant();
+            } catch (DateTimeException | IllegalArgumentException e) {
+                throw new TypeConversionException(
+                        "'" + text + "' is not a valid time; use e.g. 24h, 2027-01-31 or 2027-01-31T08:00:00Z");
+            }
         }
     }
 

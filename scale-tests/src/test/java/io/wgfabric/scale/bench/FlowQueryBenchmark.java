@@ -40,13 +40,13 @@ import java.util.function.Supplier;
 
 /**
  * Measures queries over one million flow records of 1,000 nodes. Half of the records repeat in every window, and the
- * others are all different. The files are in the page cache. Run it with {@code -Xmx64m} to check the heap as well.
+ * others are all different. The files are in the page cache.
  */
 public final class FlowQueryBenchmark {
     private static final int NODES = 1_000;
     private static final int WINDOWS = 100;
     private static final int ENTRIES = 10;
-    private static final int IN_FLIGHT = 250;
+    private static final int IN_FLIGHT = 125;
     private static final long MAX_BYTES = 512 << 20;
     private static final Actor ACTOR = Actor.system("benchmark");
 
@@ -57,7 +57,7 @@ public final class FlowQueryBenchmark {
                 var cluster =
                         DefaultEmbeddedFabric.inMemory(List.of(Prefix.parse("10.0.0.0/16")), InstantSource.system())) {
             FabricStateReplica fabric = cluster.fabric();
-            List<Node> nodes = joinNodes(cluster);
+            List<Node> nodes = joinNodes(cluster, CreateTokenRequest.builder());
             Path directory = run.workDirectory().resolve("flows");
             try (FlowStore store = FlowStore.attach(fabric, directory, MAX_BYTES)) {
                 long start = System.nanoTime();
@@ -93,14 +93,11 @@ public final class FlowQueryBenchmark {
         }
     }
 
-    private static List<Node> joinNodes(DefaultEmbeddedFabric cluster) {
+    static List<Node> joinNodes(DefaultEmbeddedFabric cluster, CreateTokenRequest.Builder grants) {
         FabricStateReplica fabric = cluster.fabric();
         submit(fabric, new Command.SetMeshSettings(MeshSettings.DEFAULT.withFlowLogs(true)));
         TokenId token = cluster.tokens()
-                .issue(
-                        ACTOR,
-                        new RequestId("token"),
-                        CreateTokenRequest.builder().unlimited().build())
+                .issue(ACTOR, new RequestId("token"), grants.unlimited().build())
                 .toCompletableFuture()
                 .join()
                 .token()

@@ -14,7 +14,7 @@ import java.util.function.Function;
 
 /** Adds up dropped connections by reporter and source, in bounded memory. Not thread-safe. */
 final class DropCounter {
-    private static final int MAX_TRACKED = 1_000;
+    private static final int MAX_TRACKED = 250;
     private static final int MAX_LISTED = 20;
 
     private record Cause(String reporterName, String source) {}

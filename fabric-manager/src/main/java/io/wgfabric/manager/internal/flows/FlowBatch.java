@@ -15,10 +15,11 @@ import java.util.List;
 
 /**
  * A report in the form in which it is stored and replicated. A report has one batch for each
- * {@linkplain FlowShares tier} of its rows. Immutable.
+ * {@linkplain FlowShares tier} of its rows. Unmodifiable.
  */
 record FlowBatch(Header header, List<Row> rows) {
     private static final PortRange ICMP = PortRange.parse("icmp");
+    private static final int USUAL_FLOW_LENGTH = 512;
 
     /**
      * What the rows have in common. Times are milliseconds since the epoch.
@@ -75,6 +76,20 @@ record FlowBatch(Header header, List<Row> rows) {
             return destination.isEmpty();
         }
 
+        /** Returns the number of characters that describe the two ends, which determines the heap that a flow needs. */
+        int length() {
+            return source.length() + destination.length();
+        }
+
+        boolean isToAnyOf(List<PortRange> ranges) {
+            for (PortRange range : ranges) {
+                if (range.overlaps(ports())) {
+                    return true;
+                }
+            }
+            return false;
+        }
+
         PortRange ports() {
             return portRange(protocol, port);
         }
@@ -120,6 +135,13 @@ record FlowBatch(Header header, List<Row> rows) {
                 new NodeName(reporterName),
                 source.isEmpty() ? null : parse(source).displayName(),
                 connections);
+    }
+
+    /** Returns the number of rows, counting one with many tags or groups as several. */
+    int weight() {
+        return rows.stream()
+                .mapToInt(row -> 1 + row.flow.length() / USUAL_FLOW_LENGTH)
+                .sum();
     }
 
     FlowStore.Report toReport() {

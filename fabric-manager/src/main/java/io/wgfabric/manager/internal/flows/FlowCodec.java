@@ -7,6 +7,7 @@ import io.wgfabric.manager.internal.flows.FlowBatch.Header;
 import io.wgfabric.manager.internal.flows.FlowBatch.Row;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -25,10 +26,17 @@ final class FlowCodec {
     static final int ROW_BYTES = 5 * Character.BYTES + 2 + Integer.BYTES;
 
     private static final byte FORMAT = 1;
+    private static final int INDEX_ENTRY_BYTES = 104;
     private static final List<PortRange.Protocol> PROTOCOLS =
             List.of(PortRange.Protocol.TCP, PortRange.Protocol.UDP, PortRange.Protocol.ICMP);
 
     private final Map<String, Character> indexes = new HashMap<>();
+    private long heapBytes;
+
+    /** Returns an upper estimate of the heap that the strings of the series occupy. */
+    long heapBytes() {
+        return heapBytes;
+    }
 
     boolean contains(String text) {
         return indexes.containsKey(text);
@@ -73,11 +81,15 @@ final class FlowCodec {
     private char indexOf(String text, List<String> added) {
         return indexes.computeIfAbsent(text, unused -> {
             added.add(text);
+            heapBytes += INDEX_ENTRY_BYTES + (long) Character.BYTES * text.length();
             return (char) indexes.size();
         });
     }
 
-    /** Decodes the wanted batches of a series. Returns the offset of the first unreadable frame, or of the end. */
+    /**
+     * Decodes the wanted batches of a series. Their rows keep the whole series in memory, and are not thread-safe.
+     * Returns the offset of the first unreadable frame, or of the end.
+     */
     static int decode(byte[] series, Predicate<Header> wanted, Consumer<FlowBatch> consumer) {
         List<String> strings = new ArrayList<>();
         int offset = 0;
@@ -124,18 +136,27 @@ final class FlowCodec {
         }
     }
 
+    /** Returns a view that decodes on access, so that a search can hold all batches of a segment. */
     private static List<Row> decodeRows(ByteBuffer in, List<String> strings) {
-        List<Row> rows = new ArrayList<>(in.remaining() / ROW_BYTES);
-        while (in.hasRemaining()) {
-            var flow = new Flow(
-                    strings.get(in.getChar()),
-                    strings.get(in.getChar()),
-                    PROTOCOLS.get(in.get()),
-                    in.getChar(),
-                    in.get() == 1,
-                    strings.get(in.getChar()));
-            rows.add(new Row(flow, strings.get(in.getChar()), in.getInt()));
-        }
-        return rows;
+        int first = in.position();
+        return new AbstractList<>() {
+            @Override
+            public int size() {
+                return (in.limit() - first) / ROW_BYTES;
+            }
+
+            @Override
+            public Row get(int index) {
+                in.position(first + index * ROW_BYTES);
+                var flow = new Flow(
+                        strings.get(in.getChar()),
+                        strings.get(in.getChar()),
+                        PROTOCOLS.get(in.get()),
+                        in.getChar(),
+                        in.get() == 1,
+                        strings.get(in.getChar()));
+                return new Row(flow, strings.get(in.getChar()), in.getInt());
+            }
+        };
     }
 }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * so that catching up cannot crowd out Raft. Managers that agree send nothing. Not thread-safe.
  */
 final class FlowReplicator {
-    private static final int PAGE_ROWS = 4_000;
+    private static final int PAGE_WEIGHT = 4_000;
     private static final int PAGE_BYTES = 128 << 10;
 
     /** An encoded {@link Range}. {@code requester} is null if the sender has just accepted it. */
@@ -143,7 +143,7 @@ final class FlowReplicator {
             }
         }
         if (self.equals(update.fetchFrom)) {
-            send(store.read(update.head, PAGE_ROWS), sender);
+            send(store.read(update.head, PAGE_WEIGHT), sender);
         }
         boolean fetch =
                 mayFetch && !fetching && writeFailure == null && !store.head().covers(update.head);

@@ -50,8 +50,9 @@ public final class FlowStore implements AutoCloseable {
      * @param reports empty at the end of the history
      * @param next the position after them
      * @param skipped whether reports between the two positions have been deleted or are damaged
+     * @param full whether more reports may follow
      */
-    public record Page(List<Report> reports, FlowCursor next, boolean skipped) {}
+    public record Page(List<Report> reports, FlowCursor next, boolean skipped, boolean full) {}
 
     private final FabricStateReplica fabric;
     private final Path directory;
@@ -107,12 +108,12 @@ public final class FlowStore implements AutoCloseable {
 
     /**
      * Returns the reports after a position roughly in the order of their arrival, until they have at least
-     * {@code records} records. Blocks on the disk, but only if there are any.
+     * {@code records} records, or fewer large ones. Blocks on the disk, but only if there are any.
      */
     public Page read(FlowCursor after, int records) throws IOException {
         Optional<FlowWorker> open = worker(isEnabled() || Files.exists(directory));
         if (open.isEmpty()) {
-            return new Page(List.of(), after, false);
+            return new Page(List.of(), after, false, false);
         }
         SegmentStore store = open.get().awaitStore();
         SegmentStore.Range read = store.read(after, records);
@@ -122,7 +123,8 @@ public final class FlowStore implements AutoCloseable {
         return new Page(
                 range.batches().stream().map(FlowBatch::toReport).toList(),
                 range.next(),
-                !store.lossesIn(range).equals(FlowLosses.NONE));
+                !store.lossesIn(range).equals(FlowLosses.NONE),
+                range.batches().stream().mapToInt(FlowBatch::weight).sum() >= records);
     }
 
     /** Sets the listener that runs when {@link #read} has more to return. It must not block. */

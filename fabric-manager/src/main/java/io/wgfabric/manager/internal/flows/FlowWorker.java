@@ -18,7 +18,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.BlockingQueue;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -35,9 +35,10 @@ import org.jspecify.annotations.Nullable;
  * disk delays nothing else. Thread-safe.
  */
 final class FlowWorker implements AutoCloseable {
-    private static final int MAX_PENDING_REPORTS = 512;
+    private static final int MAX_PENDING_REPORTS = 128;
     private static final int MAX_PENDING_PER_NODE = 4;
     private static final int REPORTS_PER_SYNC = 32;
+    private static final int WEIGHT_PER_SYNC = 1_000;
     private static final int MAX_QUEUED_MESSAGE_BYTES = 4 << 20;
     private static final int MAX_QUEUED_QUERIES = 16;
 
@@ -64,7 +65,7 @@ final class FlowWorker implements AutoCloseable {
     private final ThreadPoolExecutor writer = newThread("fabric-flows", Integer.MAX_VALUE);
 
     private final ThreadPoolExecutor searcher = newThread("fabric-flow-query", MAX_QUEUED_QUERIES);
-    private final BlockingQueue<Submission> submissions = new LinkedBlockingQueue<>();
+    private final Queue<Submission> submissions = new LinkedBlockingQueue<>();
     private final List<NodeId> pendingReporters = new ArrayList<>();
     private final Semaphore messageBytes = new Semaphore(MAX_QUEUED_MESSAGE_BYTES);
     private final AtomicBoolean tickQueued = new AtomicBoolean();
@@ -116,23 +117,36 @@ final class FlowWorker implements AutoCloseable {
     }
 
     private void storeSubmissions() {
-        List<Submission> group = new ArrayList<>();
-        if (submissions.drainTo(group, REPORTS_PER_SYNC) == 0) {
-            return;
+        List<FlowBatch> batches = new ArrayList<>();
+        List<CompletableFuture<Void>> acknowledgments = new ArrayList<>();
+        try {
+            int weight = 0;
+            while (!submissions.isEmpty() && batches.size() < REPORTS_PER_SYNC && weight < WEIGHT_PER_SYNC) {
+                Submission next = submissions.remove();
+                acknowledgments.add(next.acknowledgment);
+                FlowBatch batch = next.report.toBatch();
+                batches.add(batch);
+                weight += batch.weight();
+            }
+            if (!batches.isEmpty()) {
+                var unused = requireOpen()
+                        .accept(batches)
+                        .orTimeout(ACKNOWLEDGMENT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                        .whenComplete((ignored, failure) -> complete(acknowledgments, failure));
+            }
+        } catch (RuntimeException e) {
+            complete(acknowledgments, e);
         }
-        var unused = CompletableFuture.completedFuture(group)
-                .thenCompose(all -> requireOpen()
-                        .accept(all.stream().map(each -> each.report.toBatch()).toList())
-                        .orTimeout(ACKNOWLEDGMENT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS))
-                .whenComplete((ignored, failure) -> group.forEach(submission -> {
-                    if (failure == null) {
-                        submission.acknowledgment.complete(null);
-                    } else {
-                        LOGGER.log(Level.DEBUG, "Cannot store a flow report", failure);
-                        submission.acknowledgment.completeExceptionally(
-                                new UnavailableException("cannot store the flow report; retry later", true, failure));
-                    }
-                }));
+    }
+
+    private static void complete(List<CompletableFuture<Void>> acknowledgments, @Nullable Throwable failure) {
+        if (failure == null) {
+            acknowledgments.forEach(each -> each.complete(null));
+        } else {
+            LOGGER.log(Level.DEBUG, "Cannot store flow reports", failure);
+            var error = new UnavailableException("cannot store the flow report; retry later", true, failure);
+            acknowledgments.forEach(each -> each.completeExceptionally(error));
+        }
     }
 
     void receive(String sender, byte[] message) {

@@ -23,6 +23,7 @@ import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -67,6 +68,7 @@ final class SegmentStore {
     private static final int TIER_PARTS = 24;
 
     private static final int MAX_TAILS = 32;
+    private static final int MAX_TAIL_HEAP_BYTES = 16 << 20;
 
     /** How far around a late batch's time of receipt the segments are searched for another copy. */
     private static final long RETRY_MILLIS = Duration.ofMinutes(10).toMillis();
@@ -378,6 +380,10 @@ final class SegmentStore {
                 && !tail.codec.isFull()) {
             tails.put(first.origin(), tail);
         }
+        while (tails.values().stream().mapToLong(open -> open.codec.heapBytes()).sum() > MAX_TAIL_HEAP_BYTES) {
+            tails.values()
+                    .remove(Collections.max(tails.values(), Comparator.comparingLong(open -> open.codec.heapBytes())));
+        }
     }
 
     private Tail tail(long origin, long received) {
@@ -486,11 +492,11 @@ final class SegmentStore {
         return !damaged.isEmpty() || manifest.losses.damaged() > Math.max(oldestRetained(), manifest.losses.since());
     }
 
-    /** Returns the batches after a position, until they have at least the given number of rows. */
-    Range read(FlowCursor after, int rows) throws IOException {
+    /** Returns the batches after a position, until they have at least the given {@link FlowBatch#weight}. */
+    Range read(FlowCursor after, int weight) throws IOException {
         FlowCursor end = head;
         List<FlowBatch> batches = new ArrayList<>();
-        var remaining = new AtomicInteger(rows);
+        var remaining = new AtomicInteger(weight);
         for (Segment segment : segments.values()) {
             if (!after.covers(segment.end)) {
                 scan(
@@ -499,8 +505,8 @@ final class SegmentStore {
                                 && !after.covers(header.origin(), header.sequence())
                                 && end.covers(header.origin(), header.sequence()),
                         batch -> {
-                            batches.add(batch);
-                            remaining.addAndGet(-batch.rows().size());
+                            batches.add(new FlowBatch(batch.header(), List.copyOf(batch.rows())));
+                            remaining.addAndGet(-batch.weight());
                         });
             }
             if (remaining.get() <= 0) {

@@ -47,7 +47,7 @@ final class ExportBatch {
                 .sorted(Comparator.comparing(OtlpRecord::group))
                 .forEachOrdered(pending::add);
         end = new ExportCursor(start.epoch(), audit, nodeAudit, page.next());
-        full = pending.size() >= RECORDS_PER_LOG;
+        full = page.full() || pending.size() >= RECORDS_PER_LOG;
     }
 
     private FlowStore.Page readFlows(FlowStore flows, FlowCursor after) {
@@ -55,7 +55,7 @@ final class ExportBatch {
             return flows.read(after, RECORDS_PER_LOG);
         } catch (IOException e) {
             flowFailure = e;
-            return new FlowStore.Page(List.of(), after, false);
+            return new FlowStore.Page(List.of(), after, false, false);
         }
     }
 

@@ -21,6 +21,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
@@ -109,6 +110,51 @@ class SegmentStoreTest {
                 attack.equals("scans") ? largest.source() : largest.reporter().text());
         assertEquals(history.now, result.history().lastDrop());
         assertWithinSize();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"floods", "scans", "frames the client", "frames everyone"})
+    void attackerFillsOnlyItsShareOfAResult(String attack) throws IOException {
+        Row[] visits = IntStream.range(0, 20)
+                .mapToObj(i -> row(WEB, DB, 60_000 + i, true, 1))
+                .toArray(Row[]::new);
+        for (int hour = 0; hour < 2; hour++) {
+            history.add(DB, visits);
+            history.now = history.now.plus(Duration.ofHours(1));
+        }
+        history.store.accept(IntStream.range(0, 10_000)
+                .mapToObj(port -> {
+                    history.now = history.now.plusMillis(1);
+                    int victim = port % 200;
+                    return switch (attack) {
+                        case "floods" -> history.report(ATTACKER, row(ATTACKER, DB, port, true, 1));
+                        case "scans" -> history.report(victim, row(ATTACKER, victim, port, true, 1));
+                        case "frames the client" -> history.report(ATTACKER, row(WEB, ATTACKER, port, true, 1));
+                        default -> history.report(ATTACKER, row(victim, ATTACKER, port, true, 1));
+                    };
+                })
+                .toList());
+
+        List<Long> counts = counts(FlowQuery.ALL);
+        assertEquals(Collections.nCopies(80, 1L), counts.subList(0, 80));
+        assertEquals(Collections.nCopies(20, 2L), counts.subList(80, counts.size()));
+    }
+
+    @Test
+    void stringsOfOpenSegmentsAreBoundedTogether(@TempDir Path directory) throws IOException {
+        var large = new TestFlowHistory(directory, 512 << 20);
+        List<Row> rows = IntStream.range(0, 30)
+                .mapToObj(i -> new Row(FlowBatch.Flow.dropped("x".repeat(50_000) + i), "", 1))
+                .toList();
+        for (int sequence = 1; sequence <= 2; sequence++) {
+            for (int origin = 0; origin < 6; origin++) {
+                var batch = new FlowBatch(large.report(WEB).header().at(origin, sequence, true), rows);
+                large.store.copy(SegmentStore.Range.of(FlowCursor.START, List.of(batch)), FlowLosses.NONE, false);
+            }
+        }
+
+        assertTrue(large.files().size() > 6, "the strings of only five segments fit in memory");
+        assertEquals(1, large.store.read(FlowCursor.START, 2_000).batches().size());
     }
 
     @Test

@@ -134,7 +134,7 @@ class FlowResourceTest {
                 List.of("from=renamed", "to=web", "port=udp", "allowed=false", "until=2000-01-01T00:00:00Z")) {
             assertEquals(List.of(), query(other).records(), other);
         }
-        for (String invalid : List.of("from=", "port=80", "since=yesterday", "limit=1001", "allowed=")) {
+        for (String invalid : List.of("from=", "port=65536", "since=yesterday", "limit=1001", "allowed=")) {
             assertStatus(400, manager.operatorClient().send("GET", "/v1/flows?" + invalid));
         }
     }

@@ -10,7 +10,6 @@ import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.validated;
 
 import io.wgfabric.api.internal.state.Node;
-import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.policy.FlowQuery;
 import io.wgfabric.api.policy.FlowResult;
 import io.wgfabric.api.policy.PolicySelector;
@@ -47,7 +46,7 @@ public final class FlowResource {
                                 String.class,
                                 "Source as it was at the time: a node's name or ID, or a selector such as tag:web.")
                         .query("to", String.class, "Destination, in the same form as 'from'.")
-                        .query("port", String.class, "Protocol and destination ports, such as tcp/5432 or udp.")
+                        .query("port", String.class, "Destination ports, such as tcp/5432, udp, or 53 for TCP and UDP.")
                         .query("since", Instant.class, "Return the connections at or after this time.")
                         .query("until", Instant.class, "Return the connections before this time.")
                         .query(
@@ -76,7 +75,7 @@ public final class FlowResource {
         FlowQuery query = validated(() -> new FlowQuery(
                 parameter(exchange, "from", PolicySelector::parse),
                 parameter(exchange, "to", PolicySelector::parse),
-                parameter(exchange, "port", PortRange::parse),
+                exchange.queryParam("port"),
                 parameter(exchange, "since", Instant::parse),
                 parameter(exchange, "until", Instant::parse),
                 parameter(exchange, "allowed", text -> exchange.booleanParam("allowed")),
