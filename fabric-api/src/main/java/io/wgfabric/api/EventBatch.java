@@ -9,8 +9,8 @@ import java.util.List;
  * @param events the events in commit order; empty if no command in the batch affected a token or node
  * @param next the cursor to pass to the next call
  * @param missed whether events were lost because the cursor is more than {@value ClusterLimits#MAX_AUDIT_ENTRIES}
- *     entries old or predates a recovery. If so, {@code events} is empty: resynchronize from {@code Membership.list} and
- *     continue from {@code next}
+ *     entries old or predates a recovery, or because one command changed more objects than its audit entry can list. If
+ *     so, {@code events} is empty: resynchronize from {@code Membership.list} and continue from {@code next}
  */
 public record EventBatch(List<ChangeEvent> events, AuditLogCursor next, boolean missed) {
     public EventBatch {

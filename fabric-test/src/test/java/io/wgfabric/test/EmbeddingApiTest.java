@@ -19,6 +19,7 @@ import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.NodeSummary;
 import io.wgfabric.api.security.Actor;
@@ -169,6 +170,37 @@ class EmbeddingApiTest {
         assertInstanceOf(
                 UnavailableException.class,
                 assertThrows(CompletionException.class, unresolved::join).getCause());
+    }
+
+    @Test
+    void removalOfUserReportsTheirNodesAndTokens() {
+        EventBatch batch = removeUserWithNodes(1);
+
+        FabricStateView view = fabric.fabric().view();
+        assertEquals(
+                Set.of(
+                        new ChangeEvent.NodeRemoved(
+                                view.removedNodes().iterator().next().id()),
+                        new ChangeEvent.TokenRevoked(
+                                view.tokens().iterator().next().id())),
+                Set.copyOf(batch.events()));
+    }
+
+    @Test
+    void sideEffectsBeyondTheAuditEntryAreReportedAsMissed() {
+        assertTrue(removeUserWithNodes(40).missed());
+    }
+
+    private EventBatch removeUserWithNodes(int count) {
+        var request = CreateTokenRequest.builder().owner("alice").unlimited().build();
+        String token =
+                await(fabric.tokens().issue(SHOP, newRequestId(), request)).text();
+        IntStream.range(0, count).forEach(number -> new TestPeer("box-" + number).join(fabric, token));
+        AuditLogCursor cursor =
+                fabric.audit().changesAfter(AuditLogCursor.START).join().next();
+        submit(new Command.RemoveUser(
+                fabric.fabric().view().users().iterator().next().id(), false));
+        return fabric.audit().changesAfter(cursor).join();
     }
 
     @Test

@@ -28,16 +28,24 @@ final class ChangeFeed {
         AuditLogHashChain chain = state.audit();
         long epoch = view.stateVersion().epoch();
         long dropped = chain.count() - chain.entries().size();
+        EventBatch missed = new EventBatch(List.of(), new AuditLogCursor(epoch, chain.count()), true);
         if (cursor.epoch() < epoch || (cursor.epoch() == epoch && cursor.entry() < dropped)) {
-            return Optional.of(new EventBatch(List.of(), new AuditLogCursor(epoch, chain.count()), true));
+            return Optional.of(missed);
         }
         if (cursor.epoch() > epoch || cursor.entry() >= chain.count()) {
             return Optional.empty();
         }
         long last = Math.min(chain.count(), cursor.entry() + MAX_ENTRIES);
-        List<ChangeEvent> events = chain.entries().subMap(cursor.entry(), false, last, true).values().stream()
+        List<AuditEntry> entries = chain.entries().subMap(cursor.entry(), false, last, true).values().stream()
                 .filter(entry -> entry.outcome().equals("accepted"))
-                .flatMap(entry -> events(entry, view))
+                .toList();
+        if (entries.stream().anyMatch(ChangeFeed::mayOmitSideEffects)) {
+            return Optional.of(missed);
+        }
+        List<ChangeEvent> events = entries.stream()
+                .flatMap(entry -> Stream.concat(
+                                events(entry, view), entry.changes().stream().flatMap(ChangeFeed::events))
+                        .distinct())
                 .toList();
         return Optional.of(new EventBatch(events, new AuditLogCursor(epoch, last), false));
     }
@@ -53,6 +61,31 @@ final class ChangeFeed {
             default ->
                 NodeId.isValid(subject) ? Stream.of(new ChangeEvent.NodeChanged(new NodeId(subject))) : Stream.empty();
         };
+    }
+
+    /** Covers the side effects of a command, such as the removal of a user's nodes. Every node and token has a role. */
+    private static Stream<ChangeEvent> events(AuditEntry.Change change) {
+        boolean created = change.added().containsKey("role");
+        if (NodeId.isValid(change.subject())) {
+            NodeId node = new NodeId(change.subject());
+            if (created == change.removed().containsKey("role")) {
+                return Stream.of(new ChangeEvent.NodeChanged(node));
+            }
+            return Stream.of(created ? new ChangeEvent.NodeJoined(node) : new ChangeEvent.NodeRemoved(node));
+        }
+        if (TokenId.isValid(change.subject()) && (created || change.added().containsKey("revoked"))) {
+            TokenId token = new TokenId(change.subject());
+            return Stream.of(created ? new ChangeEvent.TokenCreated(token) : new ChangeEvent.TokenRevoked(token));
+        }
+        return Stream.empty();
+    }
+
+    /** Returns whether the size limit of an entry has cut short a change to a user, a credential or several nodes. */
+    private static boolean mayOmitSideEffects(AuditEntry entry) {
+        return entry.omittedValues() > 0
+                && !NodeId.isValid(entry.subject())
+                && !entry.action().equals("import-server")
+                && entry.changes().stream().anyMatch(change -> change.name() != null);
     }
 
     private static Stream<ChangeEvent> joinEvents(NodeId node, Actor actor) {
