@@ -1,6 +1,7 @@
 package io.wgfabric.manager.internal.rest;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -12,7 +13,9 @@ import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.internal.net.TunnelStatus;
+import io.wgfabric.api.internal.state.MeshSettings;
 import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.Topology;
 import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.net.DnsRecord;
 import io.wgfabric.api.net.DnsUpstream;
@@ -28,6 +31,7 @@ import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.PublishedNetmap;
 import io.wgfabric.protocol.internal.netmap.SignedNetmap;
+import io.wgfabric.protocol.internal.netmap.SubnetRouteFilter;
 import io.wgfabric.protocol.internal.peering.RoutePlan;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.nio.charset.StandardCharsets;
@@ -311,5 +315,29 @@ class ScopedNetmapTest extends ManagerTestBase {
         assertEquals(
                 List.of(netmap.pools().get(0), routes.get(0)),
                 new RoutePlan(netmap, netmap.member(guest).orElseThrow(), null, List.of(), null).routedPrefixes());
+    }
+
+    @Test
+    void spokeDoesNotTreatPublicSubnetOfVisibleRouterAsInternet() {
+        NodeId router = NodeId.of(0);
+        NodeId guest = NodeId.of(1);
+        List.of(router, guest).forEach(manager::addPeer);
+        List<Prefix> routes = Stream.of("203.0.113.0/24", "192.168.1.0/24", "0.0.0.0/0")
+                .map(Prefix::parse)
+                .toList();
+        manager.submit(new InternalCommand.AdvertiseRoutes(router, routes));
+        manager.submit(new Command.ApproveRoutes(router, routes));
+        manager.submit(new Command.SetMeshSettings(new MeshSettings(Topology.HUB, null)));
+
+        setPolicy("role:peer", "internet");
+        Netmap netmap = netmapOf(guest).netmap();
+        assertNotNull(netmap.spoke());
+        assertEquals(
+                routes.subList(0, 1),
+                SubnetRouteFilter.unusableRoutes(netmap, netmap.member(guest).orElseThrow()));
+        assertNull(netmapOf(router).netmap().hiddenRoutes());
+
+        setPolicy("role:peer", "internet", "role:peer", "203.0.113.9");
+        assertNull(netmapOf(guest).netmap().hiddenRoutes());
     }
 }
