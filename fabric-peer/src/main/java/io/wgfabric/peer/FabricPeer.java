@@ -148,6 +148,11 @@ public final class FabricPeer implements Closeable {
         return node.netstack().closeReason().or(node.agent()::trafficProblem);
     }
 
+    /** Returns the services whose {@linkplain #announce announcement} is in effect, as far as this peer knows. */
+    public List<NodeName> services() {
+        return node.self().map(self -> self.services()).orElse(List.of());
+    }
+
     /** Returns the revision of the latest configuration that is in effect, including its access policy. */
     public Revision appliedRevision() {
         return node.agent().convergedRevision();

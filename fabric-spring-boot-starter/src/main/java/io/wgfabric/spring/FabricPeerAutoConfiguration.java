@@ -57,6 +57,9 @@ public final class FabricPeerAutoConfiguration {
             throw new FabricStartupException(
                     "Cannot start the peer: " + e.getMessage(),
                     "Check fabric.peer.token, token-file or id-token-file, and that a manager is reachable."
+                            + " For a token that every replica and restart can use, run 'fabric token create --role peer --tag TAG"
+                            + (directory == null ? " --ephemeral" : "")
+                            + " --uses unlimited', with the tag that your services and access policy expect."
                             + " To run without the overlay, set fabric.peer.enabled=false.",
                     e);
         }

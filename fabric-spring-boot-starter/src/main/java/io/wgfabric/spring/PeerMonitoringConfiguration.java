@@ -25,6 +25,7 @@ final class PeerMonitoringConfiguration {
         return new HealthIndicatorFactory(() -> {
             FabricPeer peer = beans.getBean(FabricPeer.class);
             return peer.trafficProblem()
+                    .or(beans.getBean(ServiceAnnouncer.class)::problem)
                     .map(text -> Map.of(HealthIndicatorFactory.PROBLEM, text))
                     .orElseGet(() -> Map.of("name", peer.name().text()));
         });

@@ -4,6 +4,7 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.peer.FabricPeer;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.ReadinessState;
 import org.springframework.context.ApplicationListener;
@@ -52,6 +53,16 @@ final class ServiceAnnouncer implements SmartLifecycle, ApplicationListener<Avai
 
     int announcedServices() {
         return announcing ? services.size() : 0;
+    }
+
+    /** Returns a problem while the application is ready, but clients cannot find it under one of its services. */
+    Optional<String> problem() {
+        return services.stream()
+                .filter(service -> announcing && !peer.services().contains(service))
+                .findFirst()
+                .map(service -> "not a replica of service " + service
+                        + "; check with 'fabric service list' that it exists and that this node has its tag,"
+                        + " and that a manager is reachable");
     }
 
     private void reconcile() {

@@ -164,6 +164,18 @@ class PeerAutoConfigurationTest {
     }
 
     @Test
+    void healthIsDownUntilTheAnnouncementTakesEffect() throws Exception {
+        try (var context = application("fabric.peer.server.listen=host", "fabric.peer.services=orders,billing")
+                .run()) {
+            var health = request(context, "http://localhost:PORT/actuator/health");
+            assertEquals(503, send(host, health).statusCode());
+
+            fabric.addService("billing", "orders");
+            await().until(() -> send(host, health).statusCode() == 200);
+        }
+    }
+
+    @Test
     void managementPortOpensWithAnAddressAndCallerAuthenticationCanBeDisabled() throws Exception {
         try (var context = application(
                         "management.server.port=0",
@@ -309,6 +321,7 @@ class PeerAutoConfigurationTest {
     @ParameterizedTest
     @CsvSource({
         "fabric.peer.token=s3cret, Cannot start the peer",
+        "fabric.peer.token=, --tag TAG --ephemeral --uses unlimited",
         "fabric.peer.token-file=token, Remove one of them",
         "management.server.port=9000, would open a host port",
         "spring.http.clients.imperative.factory=reactor spring.http.client.factory=reactor, Use the JDK's HTTP client",
