@@ -2,6 +2,7 @@ package io.wgfabric.agent.internal;
 
 import io.wgfabric.agent.internal.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.internal.desired.RouteConfigFactory;
+import io.wgfabric.agent.internal.firewall.FirewallConflictDetector;
 import io.wgfabric.agent.internal.flows.FlowReporter;
 import io.wgfabric.agent.internal.gateway.AgentlessDeviceGateway;
 import io.wgfabric.agent.internal.heartbeat.EndpointPublisher;
@@ -22,6 +23,7 @@ import io.wgfabric.agent.internal.reconcile.ReconcileLoop;
 import io.wgfabric.agent.internal.settings.HostSettingsStore;
 import io.wgfabric.agent.internal.system.AgentClock;
 import io.wgfabric.agent.internal.system.DaemonThreads;
+import io.wgfabric.agent.internal.system.ProcessRunner;
 import io.wgfabric.agent.internal.system.ReconcileScheduler;
 import io.wgfabric.agent.internal.underlay.InterfaceSnapshot;
 import io.wgfabric.agent.internal.underlay.LocalNetworkMonitor;
@@ -153,6 +155,9 @@ public final class Agent implements AgentLauncher.RunningAgent {
             throw new IOException("cannot start the agent: WireGuard is disabled on this node (see --no-tunnel)");
         }
         var tunnel = WireGuardBackendFactory.open(interfaceName, store.wireGuardPublicKeys());
+        FirewallConflictDetector.findLeftoverTables(
+                        WireGuardBackendFactory.allInterfaces(interfaceName), new ProcessRunner(List.of()))
+                .ifPresent(conflict -> LOGGER.log(Level.WARNING, conflict.text()));
         return start(store, preferredManagers, tunnel);
     }
 

@@ -181,7 +181,8 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
         PublicKey key = state.publicKey();
         if (key != null && !ownKeys.contains(key)) {
             throw new NetworkConfigException("interface " + name + " does not belong to this node (its public key is "
-                    + key + "): delete it, or use a different interface name for this node");
+                    + key + "): if it is unused, run 'ip link delete " + name
+                    + "', or set up this node with another --interface");
         }
     }
 

@@ -129,7 +129,7 @@ final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
             }
             throw new NetworkConfigException(
                     "interface " + name + " exists but no WireGuard process is listening at " + socketPath(name)
-                            + ": delete the interface, or use a different interface name for this node",
+                            + ": delete the interface, or set up this node with another --interface",
                     e);
         }
     }
@@ -141,7 +141,7 @@ final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
     private static void requireSocketUnused(String name) {
         if (!pollUntil(EXIT_TIMEOUT, () -> !socket(name).isListening())) {
             throw new NetworkConfigException("another process is listening at " + socketPath(name)
-                    + ", possibly in another network namespace: use a different interface name for this node");
+                    + ", possibly in another network namespace: set up this node with another --interface");
         }
     }
 

@@ -4,8 +4,10 @@ import io.wgfabric.agent.internal.system.ProcessRunner;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -17,6 +19,7 @@ import java.util.stream.Stream;
  */
 public final class FirewallConflictDetector {
     private static final Pattern TABLE = Pattern.compile("table (\\S+) (\\S+) \\{");
+    private static final Pattern AGENT_TABLE = Pattern.compile("table \\w+ wgfabric_[\\w.-]+");
     private static final Pattern CHAIN = Pattern.compile("\\s*chain (\\S+) \\{");
     private static final Pattern DROP_POLICY = Pattern.compile("\\s*type filter hook (input|forward) .*policy drop;.*");
 
@@ -79,6 +82,7 @@ public final class FirewallConflictDetector {
         }
         if (NftablesFirewall.isInstalled()) {
             String chains = runner.run("nft", "list", "chains").text();
+            findLeftoverTables(interfaces, runner).ifPresent(conflicts::add);
             for (DropChain dropChain : parseDropChains(chains)) {
                 String chain = runner.run(dropChain.command("list chain")).text();
                 if (!interfaces.stream().allMatch(name -> chain.contains('"' + name + '"'))) {
@@ -87,6 +91,36 @@ public final class FirewallConflictDetector {
             }
         }
         return conflicts.stream().distinct().toList();
+    }
+
+    /**
+     * Finds the tables of another node whose interfaces are gone. They still drop that cluster's addresses and divert its
+     * ports. They are not deleted automatically, because that node may only be stopped.
+     */
+    public static Optional<Conflict> findLeftoverTables(Set<String> interfaces, ProcessRunner runner) {
+        if (!NftablesFirewall.isInstalled()) {
+            return Optional.empty();
+        }
+        List<String> tables = new ArrayList<>(runner.run("nft", "list", "tables")
+                .text()
+                .lines()
+                .filter(AGENT_TABLE.asMatchPredicate())
+                .toList());
+        Consumer<String> skipTablesOf = name -> tables.removeIf(table -> (table + "_").contains("_" + name + "_"));
+        interfaces.forEach(skipTablesOf);
+        if (!tables.isEmpty()) {
+            runner.run("ip", "-brief", "link")
+                    .text()
+                    .lines()
+                    .map(line -> line.split(" ", 2)[0])
+                    .forEach(skipTablesOf);
+        }
+        return tables.isEmpty()
+                ? Optional.empty()
+                : Optional.of(new Conflict(
+                        Hook.INPUT,
+                        "the nftables tables of a node that no longer runs on this host can block overlay traffic",
+                        "nft 'delete " + String.join("; delete ", tables) + "'"));
     }
 
     /** Finds the iptables chains that drop overlay traffic. The listing is the output of {@code iptables -S}. */

@@ -14,7 +14,6 @@ import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
 import java.io.IOException;
 import java.util.List;
-import java.util.Set;
 
 /** Runs the agent on the operating system's network stack. A manager finds this class with a service loader. */
 public final class HostAgentLauncher implements AgentLauncher {
@@ -23,7 +22,7 @@ public final class HostAgentLauncher implements AgentLauncher {
 
     @Override
     public void requireWireGuard(String interfaceName) {
-        WireGuardBackendFactory.open(interfaceName, Set.of());
+        WireGuardBackendFactory.requireCreatable(interfaceName);
         requireNftables();
     }
 
@@ -31,8 +30,7 @@ public final class HostAgentLauncher implements AgentLauncher {
     public void requireUsable(String interfaceName, List<Prefix> pools) {
         LocalSubnets.requireNoOverlap(
                 pools, LocalSubnets.attached(), WireGuardBackendFactory.interfaceNames(interfaceName));
-        WireGuardBackendFactory.requireCreatable(interfaceName);
-        requireNftables();
+        requireWireGuard(interfaceName);
     }
 
     private static void requireNftables() {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.internal.backend.WireGuardTestbed.Node;
+import io.wgfabric.agent.internal.launcher.HostAgentLauncher;
 import io.wgfabric.agent.internal.wireguard.ObservedWireGuardState;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
 import java.util.Base64;
@@ -74,8 +75,8 @@ class UnmanagedInterfaceTest {
             Node a = testbed.add("a");
             testbed.converge();
             NetworkConfigException e = assertThrows(
-                    NetworkConfigException.class, () -> WireGuardBackendFactory.requireCreatable(a.interfaceName));
-            assertTrue(String.valueOf(e.getMessage()).endsWith("use a different interface name for this node"));
+                    NetworkConfigException.class, () -> new HostAgentLauncher().requireWireGuard(a.interfaceName));
+            assertTrue(String.valueOf(e.getMessage()).endsWith("set up this node with another --interface"));
         }
     }
 

@@ -55,4 +55,24 @@ class FirewallConflictDetectorTest {
             assertEquals(List.of(), FirewallConflictDetector.find(Set.of("wgf0", "wgf1"), runner));
         }
     }
+
+    @Test
+    @Tag("host")
+    void reportsOnlyTablesOfOtherNodesWithoutInterface() {
+        try (WireGuardTestbed testbed = WireGuardTestbed.open()) {
+            WireGuardTestbed.Node node = testbed.add("n");
+            for (String table : List.of("wgf0", "ports_lo", "out_wgf01_wgf02", "ports_wgf01")) {
+                node.run("nft", "add table inet wgfabric_" + table);
+            }
+            ProcessRunner runner = new ProcessRunner(node.prefix());
+
+            List<Conflict> conflicts = FirewallConflictDetector.find(Set.of("wgf0", "wgf1"), runner);
+
+            assertEquals(1, conflicts.size());
+            node.run("sh", "-c", conflicts.get(0).fixCommand());
+            assertEquals(
+                    List.of("table inet wgfabric_wgf0", "table inet wgfabric_ports_lo"),
+                    runner.run("nft", "list", "tables").text().lines().toList());
+        }
+    }
 }
