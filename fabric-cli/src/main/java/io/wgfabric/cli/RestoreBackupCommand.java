@@ -15,6 +15,7 @@ import io.wgfabric.manager.internal.storage.ServerSettings;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -100,7 +101,9 @@ final class RestoreBackupCommand implements Callable<Integer> {
         out.println();
         Optional<Node> predecessor = Optional.ofNullable(result.predecessor());
         predecessor.ifPresent(node -> out.println(ServerCommand.describeSuccession(node)));
-        out.println("To replace the other managers, join new ones under their names.");
+        if (!contents.managers().equals(List.of(settings.name()))) {
+            out.println("To replace the other managers, join new ones under their names.");
+        }
         OutageFormatter.lines("Not restored:", result.outages()).forEach(out::println);
         out.println();
         String formerApi =

@@ -116,10 +116,32 @@ class RootCommandTest {
         assertExitCode(0, checked);
         assertTrue(checked.out().contains("Backup verified: cluster "), checked.out());
         assertTrue(asAdmin("backup", file.toString()).errorLine().contains("already exists"));
+        assertTrue(asAdmin("backup", root.toString()).errorLine().contains("is a directory"));
+        assertTrue(asAdmin("backup", root + "/missing/file").errorLine().contains("there is no directory"));
         Files.write(file, new byte[] {1, 2, 3});
         CapturedCliResult corrupt = run("restore", file.toString(), "--backup-key", key);
         assertExitCode(1, corrupt);
         assertTrue(corrupt.errorLine().contains("not a WireGuard Fabric backup file"));
+    }
+
+    @Test
+    void restoreOfOnlyManagerMentionsNoOthers() throws Exception {
+        String file = root.resolve("single.backup").toString();
+        assertExitCode(0, asAdmin("backup", file));
+        var free = TestCluster.settings("m1");
+
+        CapturedCliResult restored = run(
+                "restore",
+                file,
+                "--backup-key=" + cluster.dataDirectory("m1").resolve("sealing.key"),
+                "--data=" + root.resolve("restored"),
+                "--no-tunnel",
+                "--advertise=127.0.0.1",
+                "--port=" + free.port(),
+                "--replication-port=" + free.replicationPort());
+
+        assertExitCode(0, restored);
+        assertFalse(restored.out().contains("other managers"), restored.out());
     }
 
     @Test

@@ -17,6 +17,7 @@ import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.LazySubcommands;
 import io.wgfabric.cli.support.NodeNameCompleter;
+import io.wgfabric.cli.support.OutputFiles;
 import io.wgfabric.core.internal.service.AgentlessDeviceMessages.GatewayList;
 import io.wgfabric.core.internal.service.AgentlessDeviceMessages.SetGatewaysRequest;
 import io.wgfabric.manager.client.ManagerResponse;
@@ -29,7 +30,6 @@ import io.wgfabric.protocol.internal.crypto.PrivateKey;
 import io.wgfabric.protocol.internal.storage.AtomicFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -208,10 +208,7 @@ public final class AgentlessDeviceCommand {
                             .map(extension -> Path.of(stem + extension))
                             .toList();
             for (Path path : paths) {
-                if (Files.exists(path)
-                        || !Files.isWritable(path.toAbsolutePath().resolveSibling("."))) {
-                    throw new IOException(path + " already exists or is not writable; choose another --out");
-                }
+                OutputFiles.requireCreatable(path);
             }
             return paths;
         }

@@ -7,6 +7,7 @@ import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.InputFile;
 import io.wgfabric.cli.support.LazySubcommands;
+import io.wgfabric.cli.support.OutputFiles;
 import io.wgfabric.core.AuditLog;
 import io.wgfabric.core.AuditVerifier;
 import io.wgfabric.manager.client.FabricClientException;
@@ -366,9 +367,7 @@ public final class AuditCommand extends AbstractApiCommand {
 
         @Override
         protected void run() throws IOException {
-            if (Files.exists(file)) {
-                throw new IOException(file + " already exists; choose another file");
-            }
+            OutputFiles.requireCreatable(file);
             ByteArrayOutputStream lines = new ByteArrayOutputStream();
             AuditLogReader reader = new AuditLogReader(nodeLog, after);
             reader.readToEnd(

@@ -1,13 +1,13 @@
 package io.wgfabric.cli.admin;
 
 import io.wgfabric.cli.support.ApiClientOptions;
+import io.wgfabric.cli.support.OutputFiles;
 import io.wgfabric.core.internal.backup.Backup;
 import io.wgfabric.protocol.internal.storage.AtomicFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;
@@ -43,9 +43,7 @@ public final class BackupCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        if (Files.exists(file)) {
-            throw new IOException(file + " already exists; choose another file");
-        }
+        OutputFiles.requireCreatable(file);
         byte[] bytes;
         try (InputStream in = client.api().openBackup()) {
             bytes = readWithTimeout(in);

@@ -11,6 +11,7 @@ import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.LazySubcommands;
+import io.wgfabric.cli.support.OutputFiles;
 import io.wgfabric.manager.internal.client.CreatedOperatorCredential;
 import io.wgfabric.manager.internal.client.RestFabricClient;
 import io.wgfabric.manager.internal.rest.messages.OperatorInfo;
@@ -18,7 +19,6 @@ import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.storage.AtomicFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -126,8 +126,8 @@ public final class OperatorCredentialCommand {
                     owner,
                     ttl,
                     description);
-            if (outputFile != null && Files.exists(outputFile)) {
-                throw new IOException(outputFile + " already exists; choose another file");
+            if (outputFile != null) {
+                OutputFiles.requireCreatable(outputFile);
             }
             CreatedOperatorCredential created = create(client.api(), name, config, outputFile);
             ObjectNode output = JsonNodeFactory.instance.objectNode();

@@ -147,7 +147,7 @@ public final class BackupRestorer {
                     + header.epoch() + "; pass a higher --epoch, or omit it");
         }
         new NodeName(settings.name()).requireUnreserved();
-        NodeEndpoints endpoints = ManagerLauncher.preflight(settings, environment);
+        NodeEndpoints endpoints = ManagerLauncher.preflight(dataDirectory, settings, environment);
         FabricStateView view = OfflineStateLoader.viewOf(state);
         ManagerLauncher.requireUnderlayHost(
                 settings, view.cluster().orElseThrow().pools());

@@ -56,7 +56,7 @@ final class ManagerLauncher {
             throws IOException {
         // The first manager joins at the initial feature level, at which the state machine accepts reserved names.
         new NodeName(settings.name()).requireUnreserved();
-        NodeEndpoints endpoints = preflight(settings, environment);
+        NodeEndpoints endpoints = preflight(dataDirectory, settings, environment);
         requireUnderlayHost(settings, pools);
         DataDirectory directory = DataDirectory.create(dataDirectory);
         FabricStateReplica fabric = null;
@@ -100,7 +100,7 @@ final class ManagerLauncher {
             List<HostPort> managers,
             ManagerDependencies environment)
             throws IOException {
-        NodeEndpoints endpoints = preflight(settings, environment);
+        NodeEndpoints endpoints = preflight(dataDirectory, settings, environment);
         DataDirectory directory = DataDirectory.create(dataDirectory);
         SealingKeyFile keyFile;
         try {
@@ -299,15 +299,21 @@ final class ManagerLauncher {
         }
     }
 
-    /** Checks that this machine can run a manager with these settings. Returns the endpoints to advertise. */
-    static NodeEndpoints preflight(ServerSettings settings, ManagerDependencies environment) throws IOException {
-        PortChecker.check(settings, environment);
+    /**
+     * Checks that this machine can run a new manager with these settings. Returns the endpoints to advertise. An existing
+     * manager or interface is reported before the ports that it holds, because it is the cause.
+     */
+    static NodeEndpoints preflight(Path dataDirectory, ServerSettings settings, ManagerDependencies environment)
+            throws IOException {
+        DataDirectory.requireUnused(dataDirectory);
+        PortChecker.checkProcessPorts(settings, environment);
         if (settings.tunnel()) {
             try {
                 environment.agentLauncher().get().requireWireGuard(settings.interfaceName());
             } catch (NetworkConfigException e) {
                 throw new IOException(e.getMessage() + "; to run the manager without WireGuard, use --no-tunnel", e);
             }
+            PortChecker.checkWireGuardPorts(settings);
         }
         return AdvertisedAddresses.resolve(settings);
     }

@@ -12,14 +12,11 @@ import java.net.ServerSocket;
 public final class PortChecker {
     private PortChecker() {}
 
-    static void check(ServerSettings settings, ManagerDependencies environment) throws IOException {
-        checkProcessPorts(settings, environment);
-        if (settings.tunnel()) {
-            try {
-                UdpPortAvailabilityChecker.requireFreeWireGuard(settings.wireguardPort(), settings.sparePort());
-            } catch (NetworkConfigException e) {
-                throw new IOException(e.getMessage(), e);
-            }
+    static void checkWireGuardPorts(ServerSettings settings) throws IOException {
+        try {
+            UdpPortAvailabilityChecker.requireFreeWireGuard(settings.wireguardPort(), settings.sparePort());
+        } catch (NetworkConfigException e) {
+            throw new IOException(e.getMessage(), e);
         }
     }
 
@@ -54,7 +51,9 @@ public final class PortChecker {
             socket.bind(new InetSocketAddress(bind, port));
         } catch (IOException e) {
             throw new IOException(
-                    "cannot bind TCP port " + port + " (" + e.getMessage() + "); choose another with " + option, e);
+                    "cannot bind TCP port " + port + " (" + e.getMessage()
+                            + "); stop the manager or other program that uses it, or choose another with " + option,
+                    e);
         }
     }
 }

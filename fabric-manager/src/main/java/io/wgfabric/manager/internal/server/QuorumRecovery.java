@@ -174,7 +174,9 @@ public final class QuorumRecovery implements AutoCloseable {
     }
 
     private void requireOthersDown() throws IOException {
-        environment.progress().accept("checking whether the other managers are reachable");
+        if (!otherManagers().isEmpty()) {
+            environment.progress().accept("checking whether the other managers are reachable");
+        }
         List<String> reachable = reachableManagers();
         if (!reachable.isEmpty()) {
             throw new IOException("cannot recover while manager " + String.join(", ", reachable)

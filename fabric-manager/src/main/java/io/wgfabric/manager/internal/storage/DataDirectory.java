@@ -172,11 +172,17 @@ public final class DataDirectory implements AutoCloseable {
         return directory;
     }
 
-    private void requireNoManager() throws IOException {
+    /** Throws if a manager has been set up in the directory, whether or not it is running. */
+    public static void requireUnused(Path root) throws IOException {
         if (Files.exists(root.resolve(SETTINGS))) {
             throw new IOException(root + " already contains a manager; start it with 'fabric server run --data " + root
-                    + "', or choose another directory with --data");
+                    + "' unless it is running, or replace it by stopping it and running 'fabric server erase --data "
+                    + root + "' first");
         }
+    }
+
+    private void requireNoManager() throws IOException {
+        requireUnused(root);
         boolean logExists = Files.exists(root.resolve(RAFT));
         // These files exist only if the manager joined a cluster or served; an interrupted init does not leave them.
         boolean admitted = Files.exists(root.resolve(MANAGERS))

@@ -203,8 +203,8 @@ class BackupRestorerTest extends ClusterTestBase {
         assertVerifyFails(IOException.class, "chmod 600", file, file);
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
         assertVerifyFails(IOException.class, "is not a sealing key file", file, file);
-        Executable restoreOverOther = () -> restore("other", TestCluster.settings("m1"));
-        assertOneLineFailure(IOException.class, "in use", restoreOverOther);
+        Executable restoreOverOther = () -> restore("other", other.settings());
+        assertOneLineFailure(IOException.class, "already contains a manager", restoreOverOther);
         other.close();
         assertOneLineFailure(IOException.class, "already contains a manager", restoreOverOther);
         assertEquals(1, view(first).stateVersion().epoch());
