@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -26,6 +27,9 @@ public final class NftablesFirewall {
     private static final String NFT = "nft";
     private static final int MAX_MONITOR_LINES = 5_000;
 
+    /** How long a new monitor may need to subscribe, which it does not announce. */
+    private static final int MONITOR_START_SECONDS = 5;
+
     /** The interval between periodic checks of an nftables table. They run even if no change was reported. */
     private static final long RECHECK_INTERVAL_NANOS = Duration.ofMinutes(2).toNanos();
 
@@ -39,7 +43,7 @@ public final class NftablesFirewall {
     private final Map<String, TableState> tables = new HashMap<>();
     private final Set<String> loggedErrors = new TreeSet<>();
     private final AtomicLong monitorLines = new AtomicLong();
-    private volatile boolean wasMonitorReplaced;
+
     private volatile Runnable listener = () -> {};
 
     /** The result of the last attempt to load an nftables table. {@code error} is empty on success. */
@@ -63,22 +67,27 @@ public final class NftablesFirewall {
             quotaEventCount.incrementAndGet();
         }
         boolean isPacketEvent = isQuotaEvent || line.startsWith("trace ");
-        if ((!isPacketEvent && changeFilter.isExternalChange(line)) || (isFirst && wasMonitorReplaced)) {
-            changeCount.incrementAndGet();
-            listener.run();
+        if (!isPacketEvent && changeFilter.isExternalChange(line)) {
+            requestCheck();
         }
     }
 
+    private void requestCheck() {
+        changeCount.incrementAndGet();
+        listener.run();
+    }
+
     /**
-     * Replaces a monitor that has grown, since nft keeps memory for each rule that it prints. The new monitor's first line has
-     * the tables checked for missed changes.
+     * Replaces a monitor that has grown, since nft keeps memory for each rule that it prints. The tables are then checked for
+     * changes that neither monitor has seen.
      */
     private void limitMonitorMemory() {
         Process running = monitor.running();
         if (running != null && monitorLines.get() > MAX_MONITOR_LINES) {
             monitor.stop();
             running.onExit().completeOnTimeout(running, 1, TimeUnit.SECONDS).join();
-            wasMonitorReplaced = true;
+            CompletableFuture.delayedExecutor(MONITOR_START_SECONDS, TimeUnit.SECONDS)
+                    .execute(this::requestCheck);
         }
     }
 
