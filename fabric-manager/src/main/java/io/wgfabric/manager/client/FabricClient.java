@@ -222,7 +222,12 @@ public interface FabricClient {
     ManagerResponse<PolicyImpact> removePolicy(boolean mergeTenants, @Nullable String ifMatch);
 
     /** A dry run of {@link #setPolicy(AccessPolicy)}. It returns failed tests, and throws any other rejection. */
-    ManagerResponse<PolicyImpact> testPolicy(AccessPolicy policy);
+    default ManagerResponse<PolicyImpact> testPolicy(AccessPolicy policy) {
+        return testPolicy(policy, false, null);
+    }
+
+    /** A dry run of {@link #setPolicy(AccessPolicy, boolean, String)}, with the same parameters. */
+    ManagerResponse<PolicyImpact> testPolicy(AccessPolicy policy, boolean mergeTenants, @Nullable String ifMatch);
 
     /** Explains whether a connection between nodes or addresses is allowed on a port such as {@code tcp/5432}. */
     ManagerResponse<PolicyExplanation> explainPolicy(String from, String to, String port);

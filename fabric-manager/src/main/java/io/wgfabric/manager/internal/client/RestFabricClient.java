@@ -425,8 +425,9 @@ public final class RestFabricClient implements FabricClient {
     }
 
     @Override
-    public ManagerResponse<PolicyImpact> testPolicy(AccessPolicy policy) {
-        return testRawPolicy(policy, false, null);
+    public ManagerResponse<PolicyImpact> testPolicy(
+            AccessPolicy policy, boolean mergeTenants, @Nullable String ifMatch) {
+        return testRawPolicy(policy, mergeTenants, ifMatch);
     }
 
     /** A dry run of {@link #setRawPolicy}. */
