@@ -29,6 +29,9 @@ public final class FlowLogBenchmark {
     /** Longer than the first window after a change of the setting, which a node reads even if it is empty. */
     private static final int SETTLE_SECONDS = 12;
 
+    /** Two heartbeat intervals of an idle node. */
+    private static final int IDLE_SECONDS = 200;
+
     private final BenchmarkRun run;
     private final ClusterDriver fabric;
     private final Map<String, Samples> samples = new LinkedHashMap<>();
@@ -117,7 +120,7 @@ public final class FlowLogBenchmark {
     }
 
     private void measureIdle(Map<String, NamespaceTestHost> hosts) {
-        int seconds = BenchmarkRun.intOption("idle", 45);
+        int seconds = BenchmarkRun.intOption("idle", IDLE_SECONDS);
         Await.sleep(Duration.ofSeconds(Math.min(seconds, SETTLE_SECONDS)));
         Map<String, Long> before = counters(hosts);
         Await.sleep(Duration.ofSeconds(seconds));
