@@ -84,11 +84,12 @@ final class SetPortCommand implements Callable<Integer> {
         return 0;
     }
 
-    /** Returns the ports that the node itself occupies. A userspace node also reserves its spare port. */
+    /** Returns the ports that the node itself occupies. A running agent also reserves its spare port. */
     private static List<Integer> heldPorts(LocalNodeStore store) throws IOException {
         IdentityStore.Identity identity = store.identity();
-        int main = new AgentApiClient(store).listenPort();
-        return main != 0 && identity.runsInUserspace() ? List.of(main, identity.sparePort()) : List.of(main);
+        var agent = new AgentApiClient(store);
+        int main = agent.listenPort();
+        return main != 0 && agent.isRunning() ? List.of(main, identity.sparePort()) : List.of(main);
     }
 
     private static void requireUsable(WireGuardPorts ports, Netmap netmap, Netmap.Member self, List<Integer> heldPorts)

@@ -61,6 +61,10 @@ final class HostileLocalUserTest extends NamespaceTestBase {
         return holder;
     }
 
+    private String listenersOn(int port) {
+        return db.host().sh("ss -Hlunp sport $1", port);
+    }
+
     private boolean connects(NodeDriver from) {
         return from.host().isConnectionRefused(db.v4(), PORT);
     }
@@ -106,7 +110,16 @@ final class HostileLocalUserTest extends NamespaceTestBase {
                 .get("/v1/nodes/db")
                 .requiredAt("/endpoints/sparePort")
                 .asInt();
+        await("the agent to reserve the port", () -> listenersOn(spare).contains("java"));
+        cluster.rotateKeys(db);
+        await("the agent to reserve the port again", () -> listenersOn(spare).contains("java"));
+
+        db.kill();
+        await("the port to be free", () -> listenersOn(spare).isBlank());
         holdPorts(spare, spare);
+        assertTrue(listenersOn(spare).contains("perl"));
+        cluster.restart(List.of(db));
+        web.host().awaitPing(db.v4());
         ContinuousPing ping = web.startPing(db.v4());
         assertEquals(0, ping.measureDuring(() -> cluster.rotateKeys(db)).lost());
     }
@@ -157,7 +170,7 @@ final class HostileLocalUserTest extends NamespaceTestBase {
     void holdingTheMainPortKeepsTheTunnelDownAndIsReported() {
         db.kill();
         db.host().sh("ip link delete wgf0");
-        await("the port to be free", () -> db.host().sh("ss -Hlun sport 51820").isBlank());
+        await("the port to be free", () -> listenersOn(51_820).isBlank());
         Process holder = holdPorts(51_820, 51_820);
         db.relaunch();
 

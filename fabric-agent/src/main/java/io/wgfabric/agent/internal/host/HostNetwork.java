@@ -39,6 +39,14 @@ public interface HostNetwork {
     /** Shares WireGuard's ports with the agent. Returns the error, or an empty string. */
     String sharePorts(SharedPorts ports);
 
+    /**
+     * Keeps other programs from getting the unused spare port as a source port, since {@link #sharePorts} would divert
+     * their replies. A userspace peer's backend reserves its ports itself.
+     *
+     * @param port the spare port, or 0 to release it
+     */
+    default void reserveSparePort(int port) {}
+
     /** Returns the queue for packets to peers that are not configured yet. Empty unless the interfaces are the kernel's. */
     default Optional<FirstPacketQueue> packetQueue() {
         return Optional.empty();

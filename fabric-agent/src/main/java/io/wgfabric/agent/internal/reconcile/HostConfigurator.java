@@ -21,6 +21,7 @@ import io.wgfabric.agent.internal.host.HostNetwork;
 import io.wgfabric.agent.internal.host.PingProber;
 import io.wgfabric.agent.internal.host.PortSharing;
 import io.wgfabric.agent.internal.settings.HostSettingsStore;
+import io.wgfabric.agent.internal.system.PortReservations;
 import io.wgfabric.agent.internal.wireguard.RouteConfig;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
@@ -49,6 +50,7 @@ public final class HostConfigurator implements HostNetwork {
     private final HostSettingsStore settings;
     private final NodeRole role;
     private final NftablesFirewall firewall = new NftablesFirewall();
+    private final PortReservations reservations = new PortReservations();
     private final OverlayTrafficLeakGuard leakGuard;
     private final ForwardingConfigurator forwarding;
     private final @Nullable PacketFilter filter;
@@ -167,6 +169,13 @@ public final class HostConfigurator implements HostNetwork {
     }
 
     @Override
+    public void reserveSparePort(int port) {
+        if (portSharing != null) {
+            reservations.retainOnly(port);
+        }
+    }
+
+    @Override
     public Optional<FirstPacketQueue> packetQueue() {
         return packetQueue;
     }
@@ -209,6 +218,7 @@ public final class HostConfigurator implements HostNetwork {
         if (portSharing != null) {
             portSharing.remove();
         }
+        reservations.releaseAll();
         packetQueue.ifPresent(FirstPacketQueue::remove);
         dns.clear();
         gatewayExceptions.apply(List.of(), false);
@@ -217,6 +227,7 @@ public final class HostConfigurator implements HostNetwork {
     @Override
     public void release() {
         firewall.release();
+        reservations.close();
         packetQueue.ifPresent(FirstPacketQueue::release);
         dns.release();
     }

@@ -48,8 +48,8 @@ final class ListenPortSelector {
     }
 
     /**
-     * Replaces the spare port if it is the one in use. It is free between key rotations, so any local user could otherwise
-     * take it and keep a compromised key from being replaced.
+     * Replaces the spare port if it is the one in use. It is free while the agent is stopped, so any local user could
+     * otherwise take it and keep a compromised key from being replaced.
      */
     void onPortInUse(int port, NodeEndpoints listed) {
         if (port != listed.sparePort() && port != substituteSparePort) {

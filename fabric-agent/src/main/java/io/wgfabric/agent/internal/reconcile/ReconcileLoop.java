@@ -502,8 +502,12 @@ public final class ReconcileLoop {
             // If these changes fail, a key rotation stalls, but the main interface still carries traffic.
             reporter.health().onBackendSuccess();
         }
+        if (!linksUnchanged) {
+            host.reserveSparePort(0);
+        }
         try {
             tunnel.apply(plan.changes());
+            host.reserveSparePort(desired.spare() == null ? self.endpoints().sparePort() : 0);
             paths.commit(netmap);
             reporter.health().onBackendSuccess();
         } finally {

@@ -2,6 +2,7 @@ package io.wgfabric.peer.internal.node;
 
 import io.wgfabric.agent.internal.backend.UapiCodec;
 import io.wgfabric.agent.internal.backend.WireGuardState;
+import io.wgfabric.agent.internal.system.PortReservations;
 import io.wgfabric.agent.internal.wireguard.InterfaceCounters;
 import io.wgfabric.agent.internal.wireguard.IpRoute;
 import io.wgfabric.agent.internal.wireguard.ObservedInterfaceState;

@@ -8,6 +8,7 @@ import io.wgfabric.agent.internal.local.AgentApi;
 import io.wgfabric.agent.internal.membership.ClusterLeaveClient;
 import io.wgfabric.agent.internal.settings.HostSettingsStore;
 import io.wgfabric.agent.internal.system.DaemonThreads;
+import io.wgfabric.agent.internal.system.PortReservations;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;

@@ -1,4 +1,4 @@
-package io.wgfabric.peer.internal.node;
+package io.wgfabric.agent.internal.system;
 
 import java.io.Closeable;
 import java.io.IOException;
@@ -10,13 +10,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Holds a node's UDP ports while WireGuard does not use them. They are in the ephemeral range, so another socket could
  * otherwise take the spare port between two key rotations. Thread-safe.
  */
-final class PortReservations implements Closeable {
+public final class PortReservations implements Closeable {
     private static final Logger LOGGER = System.getLogger(PortReservations.class.getName());
 
     private final Map<Integer, DatagramSocket> sockets = new HashMap<>();
@@ -28,7 +29,7 @@ final class PortReservations implements Closeable {
      * @param required the only acceptable port, or null
      * @param preferred the port to try before any free one, or 0
      */
-    int choose(@Nullable Integer required, int preferred) throws IOException {
+    public int choose(@Nullable Integer required, int preferred) throws IOException {
         try {
             return reserve(required == null ? preferred : required);
         } catch (SocketException e) {
@@ -45,8 +46,8 @@ final class PortReservations implements Closeable {
         }
     }
 
-    /** Reserves a port that WireGuard has closed. */
-    synchronized void reclaim(int port) {
+    /** Reserves a port that WireGuard does not use, unless another socket has it. */
+    public synchronized void reclaim(int port) {
         try {
             if (port != 0 && !closed) {
                 var unused = reserve(port);
@@ -62,11 +63,19 @@ final class PortReservations implements Closeable {
         return socket.getLocalPort();
     }
 
-    synchronized void release(int port) {
+    public synchronized void release(int port) {
         Optional.ofNullable(sockets.remove(port)).ifPresent(DatagramSocket::close);
     }
 
-    synchronized void releaseAll() {
+    /** Reserves this port and releases all others. With 0, it reserves none. */
+    public synchronized void retainOnly(int port) {
+        if (!sockets.keySet().equals(Set.of(port))) {
+            releaseAll();
+            reclaim(port);
+        }
+    }
+
+    public synchronized void releaseAll() {
         List.copyOf(sockets.keySet()).forEach(this::release);
     }
 
