@@ -141,14 +141,14 @@ final class FlowSearch {
                 && (filter == null || matches(filter, flow));
     }
 
-    private static boolean matches(@Nullable PolicySelector selector, String json, Map<String, Boolean> cache) {
+    private boolean matches(@Nullable PolicySelector selector, String json, Map<String, Boolean> cache) {
         if (selector == null) {
             return true;
         }
         // This runs for every row, so it avoids the lambda of computeIfAbsent.
         Boolean matches = cache.get(json);
         if (matches == null) {
-            FlowRecord.Party party = FlowBatch.parse(json);
+            FlowRecord.Party party = party(json);
             boolean hasId = selector.kind() == PolicySelector.Kind.NODE
                     && party.node() != null
                     && party.node().text().equals(selector.value());
