@@ -121,6 +121,9 @@ public final class ReconcileLoop {
     /** Whether the {@linkplain PathReport#impaired impaired} connections have changed since that pass. */
     private boolean hasUnreportedPaths;
 
+    /** The spare port, or 0 while a key rotation needs it. */
+    private int unusedSparePort;
+
     /** The cached state of the WireGuard interfaces, excluding peers; null if it must be read again. */
     private @Nullable ObservedWireGuardState cachedLinks;
 
@@ -243,6 +246,8 @@ public final class ReconcileLoop {
             gateway.syncKeys(netmap, self);
             netmap = importedServer.restrict(netmap);
             Duration delay = runPass(netmap, ports.withLocalPorts(self));
+            // Every pass tries, because wireguard-go closes its port some time after its interface is deleted.
+            host.reserveSparePort(unusedSparePort);
             reporter.setReconcileError(partialFailure());
             return delay;
         } catch (IOException | RuntimeException e) {
@@ -502,12 +507,13 @@ public final class ReconcileLoop {
             // If these changes fail, a key rotation stalls, but the main interface still carries traffic.
             reporter.health().onBackendSuccess();
         }
+        unusedSparePort = desired.spare() == null ? self.endpoints().sparePort() : 0;
         if (!linksUnchanged) {
             host.reserveSparePort(0);
         }
         try {
             tunnel.apply(plan.changes());
-            host.reserveSparePort(desired.spare() == null ? self.endpoints().sparePort() : 0);
+
             paths.commit(netmap);
             reporter.health().onBackendSuccess();
         } finally {
