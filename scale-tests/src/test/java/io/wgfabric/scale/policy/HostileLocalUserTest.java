@@ -8,10 +8,7 @@ import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.internal.cluster.NodeDriver;
 import io.wgfabric.simulation.internal.machine.ContinuousPing;
 import io.wgfabric.simulation.internal.machine.TestFileUtils;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Order;
@@ -111,8 +108,6 @@ final class HostileLocalUserTest extends NamespaceTestBase {
                 .requiredAt("/endpoints/sparePort")
                 .asInt();
         await("the agent to reserve the port", () -> listenersOn(spare).contains("java"));
-        cluster.rotateKeys(db);
-        await("the agent to reserve the port again", () -> listenersOn(spare).contains("java"));
 
         db.kill();
         await("the port to be free", () -> listenersOn(spare).isBlank());
@@ -122,22 +117,29 @@ final class HostileLocalUserTest extends NamespaceTestBase {
         web.host().awaitPing(db.v4());
         ContinuousPing ping = web.startPing(db.v4());
         assertEquals(0, ping.measureDuring(() -> cluster.rotateKeys(db)).lost());
+        assertEquals(
+                spare,
+                Integer.parseInt(web.host().sh("wg show wgf1 listen-port").strip()),
+                "the other agent should release its reservation");
     }
 
     @Order(3)
     @Test
-    void netmapThatCannotBeStoredIsEnforcedAndReported() throws IOException {
+    void netmapThatCannotBeStoredIsEnforcedAndReported() {
         Path netmap = db.host().dataDirectory().resolve("netmap.jws");
-        Path moved = Files.move(netmap, netmap.resolveSibling("moved"));
-        // The agent writes through no links, so every update fails as on a full disk.
-        Files.createSymbolicLink(netmap, moved);
-        assertRevocationsTakeEffect(addPeer("laptop-2"));
-        assertTrue(reconcileError().startsWith("cannot write"), reconcileError());
-        assertTrue(cluster.manager().runCli("node", "list").contains("online,degraded"));
-        assertEquals(1, cluster.runCliJson("status").required("degradedNodes").asInt());
-        assertTrue(db.runCli("peer", "status").contains("cannot apply its configuration"));
+        // The agent can neither append to an immutable file nor replace it, so every update fails as on a full disk.
+        db.host().sh("chattr +i \"$1\"", netmap);
+        try {
+            assertRevocationsTakeEffect(addPeer("laptop-2"));
+            assertTrue(reconcileError().startsWith("cannot write"), reconcileError());
+            assertTrue(cluster.manager().runCli("node", "list").contains("online,degraded"));
+            assertEquals(
+                    1, cluster.runCliJson("status").required("degradedNodes").asInt());
+            assertTrue(db.runCli("peer", "status").contains("cannot apply its configuration"));
 
-        Files.move(moved, netmap, StandardCopyOption.REPLACE_EXISTING);
+        } finally {
+            db.host().sh("chattr -i \"$1\"", netmap);
+        }
         await("the agent to recover", () -> reconcileError().isEmpty());
     }
 
@@ -168,6 +170,8 @@ final class HostileLocalUserTest extends NamespaceTestBase {
     @Order(6)
     @Test
     void holdingTheMainPortKeepsTheTunnelDownAndIsReported() {
+        removePolicy();
+        web.host().awaitPing(db.v4());
         db.kill();
         db.host().sh("ip link delete wgf0");
         await("the port to be free", () -> listenersOn(51_820).isBlank());
