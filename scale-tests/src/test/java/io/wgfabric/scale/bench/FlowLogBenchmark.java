@@ -27,7 +27,7 @@ import java.util.stream.IntStream;
  */
 public final class FlowLogBenchmark {
     /** Longer than the first window after a change of the setting, which a node reads even if it is empty. */
-    private static final int SETTLE_SECONDS = 12;
+    private static final int SETTLE_SECONDS = 20;
 
     /** Two heartbeat intervals of an idle node. */
     private static final int IDLE_SECONDS = 200;
