@@ -30,10 +30,10 @@ import java.util.stream.Stream;
  *   <li>{@code subnets}, one for each prefix length, has what is left of each subnet's reserve.
  *   <li>{@code exceeded} has the sources that have needed more, and {@code overflow} their new connections.
  * </ul>
- *
- * <p>The window's first flow exceeds the quota {@code first}, which makes {@code nft monitor} print a line.
  */
 final class FlowRulesRenderer {
+    /** The chain that makes {@code nft monitor} print a line when a window gets its first flow. */
+    private static final String ANNOUNCE_CHAIN = "flows_announce";
 
     /** The hook priority after the packet filter, its process-owned copy and the host's usual firewall. */
     private static final int AFTER_FILTERS = 120;
@@ -97,7 +97,6 @@ final class FlowRulesRenderer {
     }
 
     private void declare(long id) {
-        table.declare("quota", "first_" + id, "over 1 bytes;");
         table.declare("counter", "lost_" + id, "packets 0 bytes 0;");
         for (boolean v4 : FAMILIES) {
             String address = family(v4) + "_addr";
@@ -154,6 +153,10 @@ final class FlowRulesRenderer {
             table.chain(Point.OUTBOUND.chain())
                     .add(table.notIn("saddr", own), table.notIn("daddr", own), "jump flows_relayed");
         }
+        // The comment makes each window replace the rule, which resets its limit.
+        table.chain(ANNOUNCE_CHAIN)
+                .add(limit(1) + " meta nftrace set 1 goto flows_announced comment \"window " + window + '"');
+        table.chain("flows_announced").add("meta nftrace set 0");
     }
 
     private Chain hook(String hook) {
@@ -215,7 +218,7 @@ final class FlowRulesRenderer {
         }
         chain.add(isUnseen + " jump " + chain.name() + "_add");
         Chain add = table.chain(chain.name() + "_add")
-                .add("quota name first_" + window)
+                .add("jump " + ANNOUNCE_CHAIN)
                 .add(only(v4, table.in("saddr", config.pools())), isUnseen + " add @nodes" + takeShare + insert)
                 .add(
                         only(v4, table.notIn("saddr", config.pools())),

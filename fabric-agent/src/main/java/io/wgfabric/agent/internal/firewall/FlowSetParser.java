@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 
 /** Reads the sets of {@link FlowRulesRenderer} from the numeric listing of their table. */
 final class FlowSetParser {
-    private static final Pattern CURRENT_WINDOW = Pattern.compile("quota name \"first_(\\d+)\"");
+    private static final Pattern CURRENT_WINDOW = Pattern.compile("comment \"window (\\d+)\"");
     private static final Pattern SET =
             Pattern.compile("set (seen|counts|exceeded|overflow)_(allowed|denied)_ipv._(\\d+) \\{[^{}]*\\{([^}]*)}");
     private static final Map<String, Protocol> PROTOCOLS =

@@ -35,7 +35,7 @@ public final class NftablesFirewall {
 
     private final ProcessRunner runner;
     private final AtomicLong changeCount = new AtomicLong();
-    private final AtomicLong quotaEventCount = new AtomicLong();
+    private final AtomicLong traceCount = new AtomicLong();
     private final Map<String, Long> replacements = new HashMap<>();
     private final NftablesChangeFilter changeFilter = new NftablesChangeFilter();
     private final SystemEventMonitor monitor;
@@ -60,14 +60,12 @@ public final class NftablesFirewall {
     }
 
     private void onMonitorLine(String line) {
-        // The kernel reports an exceeded quota as if it had been added, outside any transaction.
-        boolean isQuotaEvent = line.startsWith("add quota ") && line.contains(" used ");
+        boolean isTrace = line.startsWith("trace ");
         boolean isFirst = monitorLines.getAndIncrement() == 0;
-        if (isQuotaEvent || isFirst || line.startsWith("# ERROR")) {
-            quotaEventCount.incrementAndGet();
+        if (isTrace || isFirst || line.startsWith("# ERROR")) {
+            traceCount.incrementAndGet();
         }
-        boolean isPacketEvent = isQuotaEvent || line.startsWith("trace ");
-        if (!isPacketEvent && changeFilter.isExternalChange(line)) {
+        if (!isTrace && changeFilter.isExternalChange(line)) {
             requestCheck();
         }
     }
@@ -79,7 +77,7 @@ public final class NftablesFirewall {
 
     /**
      * Replaces a monitor that has grown, since nft keeps memory for each rule that it prints. The tables are then checked for
-     * changes that neither monitor has seen.
+     * changes and traces that neither monitor has seen.
      */
     private void limitMonitorMemory() {
         Process running = monitor.running();
@@ -87,7 +85,10 @@ public final class NftablesFirewall {
             monitor.stop();
             running.onExit().completeOnTimeout(running, 1, TimeUnit.SECONDS).join();
             CompletableFuture.delayedExecutor(MONITOR_START_SECONDS, TimeUnit.SECONDS)
-                    .execute(this::requestCheck);
+                    .execute(() -> {
+                        traceCount.incrementAndGet();
+                        requestCheck();
+                    });
         }
     }
 
@@ -109,10 +110,10 @@ public final class NftablesFirewall {
         return changeCount.get();
     }
 
-    /** Returns a number that changes when a packet has exceeded a quota, or when the monitor may have missed that. */
-    long quotaEventCount() {
+    /** Returns a number that changes when a rule has traced a packet, or when the monitor may have missed that. */
+    long traceCount() {
         var unused = changeCount();
-        return monitorLines.get() > 0 ? quotaEventCount.get() : quotaEventCount.incrementAndGet();
+        return monitorLines.get() > 0 ? traceCount.get() : traceCount.incrementAndGet();
     }
 
     /** Returns how often a table was loaded as a whole, which empties its sets. */

@@ -48,7 +48,7 @@ final class NftablesFlowRecorder implements FlowRecorder {
     private Window inherited = Window.EMPTY;
 
     // The firewall's counts when the window began.
-    private long quotaEvents;
+    private long traces;
     private long replacements;
 
     NftablesFlowRecorder(NftablesFirewall firewall, String interfaceName, String table) {
@@ -73,7 +73,7 @@ final class NftablesFlowRecorder implements FlowRecorder {
         if (before == null) {
             replacements = firewall.replacements(table);
             // Nothing announces the inherited window.
-            quotaEvents = -1;
+            traces = -1;
         }
         return error;
     }
@@ -120,7 +120,7 @@ final class NftablesFlowRecorder implements FlowRecorder {
     public boolean hasFlows() {
         return filter != null
                 && (extended == null
-                        || quotaEvents != firewall.quotaEventCount()
+                        || traces != firewall.traceCount()
                         || replacements != firewall.replacements(table));
     }
 
@@ -134,7 +134,7 @@ final class NftablesFlowRecorder implements FlowRecorder {
             return () -> Window.LOST;
         }
 
-        quotaEvents = firewall.quotaEventCount();
+        traces = firewall.traceCount();
         long ended = window;
         unread.add(ended);
         window = Math.max(window + 1, nowMillis());
@@ -161,7 +161,7 @@ final class NftablesFlowRecorder implements FlowRecorder {
             return load(current.rules()).isEmpty() && extended != null;
         } catch (NetworkConfigException e) {
             LOGGER.log(Level.WARNING, "Cannot start a new window of flows: {0}", e.getMessage());
-            quotaEvents = -1;
+            traces = -1;
             return false;
         }
     }

@@ -121,7 +121,7 @@ class NftablesFlowRecorderTest {
 
     @Test
     void keepsFilteringIfTheKernelCannotRecord() {
-        restartAgent("bash", "-c", "exec \"$@\" < <(sed -u s/quota/unsupported/)", "-");
+        restartAgent("bash", "-c", "exec \"$@\" < <(sed -u s/nftrace/unsupported/)", "-");
         assertEquals(Window.LOST, filter.flows().endWindow().get());
         send("echo >/dev/udp/$0/53");
         assertEquals(1, filter.drops().recentlyDenied().size());
@@ -134,7 +134,7 @@ class NftablesFlowRecorderTest {
         restartAgent("bash", "-c", """
                 [[ $2 == -f && -e $0 ]] || exec "$@"
                 rules=$(cat)
-                [[ $rules == *quota* ]] && exec head -c 17M /dev/zero
+                [[ $rules == *nftrace* ]] && exec head -c 17M /dev/zero
                 exec "$@" <<<"$rules"
                 """, fault.toString());
         Files.delete(fault);
