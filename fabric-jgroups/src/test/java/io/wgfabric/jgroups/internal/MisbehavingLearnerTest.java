@@ -90,7 +90,7 @@ final class MisbehavingLearnerTest extends ClusterTestBase {
         Member leaderless = cluster.start("a");
         cluster.start("x");
         awaitUntil(() -> leaderless.log().rejectedMessageCount() > 2);
-        cluster.start("b");
+        cluster.awaitLeader(List.of(leaderless, cluster.start("b")));
 
         assertEquals(List.of("first"), leaderless.read());
     }
