@@ -1,5 +1,6 @@
 package io.wgfabric.agent.internal.flows;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -192,12 +193,13 @@ class FlowReporterTest {
         passWindow(reporter);
         status = 204;
         passWindow(reporter);
+        // On a slow machine, the delivery takes longer than awaitDelivery waits.
+        await().until(() -> dropped() > 0);
         assertEquals(
                 2,
                 entries().stream()
                         .filter(entry -> entry.allowed() && entry.port() > 80)
                         .count());
-        assertTrue(dropped() > 0);
     }
 
     @Test
@@ -208,6 +210,6 @@ class FlowReporterTest {
         reporter.setNetmap(netmap(2, List.of()));
         assertTrue(readable.complete(true));
         reporter.awaitDelivery();
-        assertEquals(12_000, entries().size());
+        await().untilAsserted(() -> assertEquals(12_000, entries().size()));
     }
 }

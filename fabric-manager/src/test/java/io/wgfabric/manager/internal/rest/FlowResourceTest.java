@@ -101,7 +101,7 @@ class FlowResourceTest {
         apply(new Command.SetPolicy(new AccessPolicy(new TreeMap<>(), List.of(rule), null), false));
         enable();
         Host client = host(web);
-        manager.clock.advance(Duration.ofSeconds(2));
+        manager.clock.advance(Duration.ofSeconds(20));
         apply(new Command.RenameNode(web.id(), new NodeName("renamed")));
         for (int i = 0; i < 2; i++) {
             assertThrows(CommandRejectedException.class, () -> apply(new Command.SetHub(NodeId.of(1), true)));
@@ -110,7 +110,7 @@ class FlowResourceTest {
         apply(new Command.RemoveNode(web.id(), "gone"));
         apply(new Command.ReleaseAddress(client.address()));
         JoinedNode successor = join("successor", CreateTokenRequest.builder().address(client.address()));
-        report(db, 1_000, entry(client, host(db), 1), entry(host(successor), host(db), 5));
+        report(db, 10_000, entry(client, host(db), 1), entry(host(successor), host(db), 5));
 
         FlowRecord flow = only("from=web");
         assertEquals(
