@@ -14,7 +14,6 @@ import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.InputFileOption;
 import io.wgfabric.manager.client.FabricClientException;
 import io.wgfabric.manager.client.model.CreateTokenResponse;
-import io.wgfabric.manager.client.model.PolicyImpact;
 import io.wgfabric.manager.internal.client.RestFabricClient;
 import io.wgfabric.manager.internal.rest.messages.ApiResponses.SessionInfo;
 import io.wgfabric.manager.internal.rest.policy.PolicyFile;
@@ -139,11 +138,7 @@ public final class ApplyCommand extends AbstractApiCommand {
     }
 
     private void requirePassingTests(PolicyFile file, String errorPrefix) throws IOException {
-        PolicyImpact impact = client.api().testPolicy(file.policy()).value();
-        if (dryRun) {
-            AccessPolicyCommand.formatWarnings(impact).lines().forEach(printer::note);
-        }
-        List<String> failures = impact.failures();
+        List<String> failures = client.api().testPolicy(file.policy()).value().failures();
         if (!failures.isEmpty()) {
             throw new IOException(errorPrefix + "the policy's tests failed: "
                     + failures.stream().map(file::locate).collect(Collectors.joining("; ")));
