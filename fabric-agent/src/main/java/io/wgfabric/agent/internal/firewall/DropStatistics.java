@@ -44,7 +44,7 @@ public final class DropStatistics {
                     "set",
                     "denied_" + family(v4),
                     "type " + address + " . " + address + " . inet_proto . inet_service;"
-                            + " flags dynamic, timeout; timeout 10m; size " + MAX_DENIED + ";");
+                            + " flags dynamic, timeout; timeout 10m; gc-interval 30s; size " + MAX_DENIED + ";");
         }
         recordDenied(table.chain(DropReason.POLICY.chain()));
         for (DropReason reason : DropReason.values()) {

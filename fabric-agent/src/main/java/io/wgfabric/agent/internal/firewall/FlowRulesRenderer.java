@@ -104,7 +104,8 @@ final class FlowRulesRenderer {
             table.declare(
                     "set",
                     "attempts_" + family(v4),
-                    "type " + flow + " . inet_service; flags dynamic, timeout; timeout 2m; size " + MAX_ATTEMPTS + ";");
+                    "type " + flow + " . inet_service; flags dynamic, timeout; timeout 2m; gc-interval 30s; size "
+                            + MAX_ATTEMPTS + ";");
             for (String verdict : List.of("allowed", "denied")) {
                 String suffix = suffix(verdict, v4, id);
                 declareSets(flow, MAX_FLOWS, "seen" + suffix, "counts" + suffix);
@@ -114,9 +115,13 @@ final class FlowRulesRenderer {
         }
     }
 
+    /**
+     * Declares sets whose elements never expire. By default, the kernel would still scan each set for garbage every
+     * second, and only a set with the flag {@code timeout} can have another interval.
+     */
     private void declareSets(String type, int size, String... names) {
         for (String name : names) {
-            table.declare("set", name, "type " + type + "; flags dynamic; size " + size + ";");
+            table.declare("set", name, "type " + type + "; flags dynamic, timeout; gc-interval 1d; size " + size + ";");
         }
     }
 

@@ -513,7 +513,6 @@ public final class ReconcileLoop {
         }
         try {
             tunnel.apply(plan.changes());
-
             paths.commit(netmap);
             reporter.health().onBackendSuccess();
         } finally {
