@@ -64,9 +64,9 @@ final class SetPortCommand implements Callable<Integer> {
         Netmap netmap = store.netmap();
         Netmap.Member self = netmap.member(identity.node())
                 .orElseThrow(() -> new IOException("this node is not an active member; see 'fabric node list'"));
-        requireUsable(ports, netmap, self, heldPorts(store));
-
         var agent = new AgentApiClient(store);
+        requireUsable(ports, netmap, self, heldPorts(agent, self));
+
         boolean stopped = !agent.isRunning();
         if (stopped) {
             save(store, ports);
@@ -85,11 +85,9 @@ final class SetPortCommand implements Callable<Integer> {
     }
 
     /** Returns the ports that the node itself occupies. A running agent also reserves its spare port. */
-    private static List<Integer> heldPorts(LocalNodeStore store) throws IOException {
-        IdentityStore.Identity identity = store.identity();
-        var agent = new AgentApiClient(store);
+    private static List<Integer> heldPorts(AgentApiClient agent, Netmap.Member self) throws IOException {
         int main = agent.listenPort();
-        return main != 0 && agent.isRunning() ? List.of(main, identity.sparePort()) : List.of(main);
+        return main != 0 && agent.isRunning() ? List.of(main, self.endpoints().sparePort()) : List.of(main);
     }
 
     private static void requireUsable(WireGuardPorts ports, Netmap netmap, Netmap.Member self, List<Integer> heldPorts)

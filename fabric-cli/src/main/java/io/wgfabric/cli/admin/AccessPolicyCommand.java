@@ -159,7 +159,7 @@ public final class AccessPolicyCommand {
                 + ".\n" + formatImpact(effect) + formatWarnings(effect);
     }
 
-    static String formatWarnings(PolicyImpact effect) {
+    private static String formatWarnings(PolicyImpact effect) {
         return effect.unmatchedSelectors().stream()
                 .map(selector -> "Warning: no node matches " + selector + ".\n")
                 .collect(Collectors.joining());

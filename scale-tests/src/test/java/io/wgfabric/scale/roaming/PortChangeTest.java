@@ -65,6 +65,8 @@ final class PortChangeTest extends NamespaceTestBase {
         assertFalse(rules(node).contains("51820"), rules(node));
         String firewall = node.runChecked("nft", "list", "ruleset").out();
         assertFalse(firewall.contains("51820"), firewall);
+        // The ports that the node itself holds are no conflict.
+        node.runCli("peer", "set-port", port);
     }
 
     private static void awaitDirect(NodeDriver from, NodeDriver to) {
