@@ -18,6 +18,7 @@ public final class Backoff {
     private static final Duration MAX_CEILING = Duration.ofSeconds(4);
 
     private Duration ceiling = INITIAL_CEILING;
+    private boolean hasSeenOverload;
 
     /** Returns the next delay after an ordinary failure. */
     public Duration next() {
@@ -38,6 +39,11 @@ public final class Backoff {
     public Duration next(ControlPlaneException failure, int clusterSize) {
         Duration jitter;
         if (failure.is(ApiProblemType.OVERLOADED)) {
+            if (!hasSeenOverload) {
+                // The length of an outage says nothing about the overload after it, in which many nodes get through.
+                ceiling = Timing.reconnectSpread(clusterSize).dividedBy(2);
+                hasSeenOverload = true;
+            }
             jitter = nextWithin(MAX_CEILING.multipliedBy(2), Timing.maxRetryDelay(clusterSize));
         } else if (failure.is(ApiProblemType.NODE_QUARANTINED) || failure.is(ApiProblemType.NODE_EXPIRED)) {
             jitter = nextWithin(INITIAL_CEILING, Timing.MAX_RETRY_DELAY);
@@ -58,6 +64,7 @@ public final class Backoff {
 
     /** Starts again with short delays, because an attempt has succeeded. */
     public void reset() {
+        hasSeenOverload = false;
         ceiling = INITIAL_CEILING;
     }
 }

@@ -62,4 +62,20 @@ class BackoffTest {
         assertSpreadsOver(Duration.ZERO, Duration.ofSeconds(8), () -> new Backoff().next(refused, 10_000));
         assertSpreadsOver(Duration.ZERO, Duration.ofSeconds(80), () -> backoff.next(refused, 10_000));
     }
+
+    @ParameterizedTest
+    @CsvSource({"30, 8", "2000, 8", "10000, 40"})
+    void firstDelayInAnOverloadDependsOnClusterSizeAndNotOnEarlierFailures(int clusterSize, int seconds) {
+        var outage = response(ApiProblemType.NO_MAJORITY, "0");
+        var overload = response(ApiProblemType.OVERLOADED, "0");
+        for (int failures : List.of(0, 10)) {
+            assertSpreadsOver(Duration.ZERO, Duration.ofSeconds(seconds), () -> {
+                backoff.reset();
+                for (int i = 0; i < failures; i++) {
+                    var unused = backoff.next(outage, clusterSize);
+                }
+                return backoff.next(overload, clusterSize);
+            });
+        }
+    }
 }
