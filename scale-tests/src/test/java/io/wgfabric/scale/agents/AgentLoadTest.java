@@ -210,9 +210,14 @@ final class AgentLoadTest {
 
     /** Kills and immediately restarts managers. Then checks that a change reaches every agent. */
     private void crash(String phase, List<NodeDriver> victims) {
-        double handshakesBefore = handshakes(cluster.managers().stream()
+        List<NodeDriver> survivors = cluster.managers().stream()
                 .filter(manager -> !victims.contains(manager))
+                .toList();
+        double handshakesBefore = handshakes(survivors);
+        double cpuBefore = cpuMillis(survivors.stream()
+                .map(manager -> manager.local().process().toHandle())
                 .toList());
+        double generatorBefore = cpuMillis(fleet.processes());
         Duration recovery = fleet.measurePropagation(phase, agentCount, () -> {
             victims.forEach(manager -> manager.local().process().destroyForcibly());
             for (NodeDriver manager : victims) {
@@ -223,6 +228,8 @@ final class AgentLoadTest {
             fleet.changeAllNetmaps();
         });
         headline(phase + ": time until all agents are up to date", recovery);
+        record(phase, "CPU time of all managers", (cpuMillis(managerProcesses()) - cpuBefore) / 1e3, "s");
+        record(phase, "CPU time of the load generator", (cpuMillis(fleet.processes()) - generatorBefore) / 1e3, "s");
         cluster.managers().forEach(NodeDriver::awaitReady);
 
         finishPhase(phase, handshakesBefore);
