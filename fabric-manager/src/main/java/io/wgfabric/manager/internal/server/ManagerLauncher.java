@@ -84,7 +84,15 @@ final class ManagerLauncher {
             directory.saveOperator(bootstrap.operatorFile(advertised.services().api()));
             directory.saveSettings(settings);
             return ManagerServer.serve(
-                    directory, settings, advertised, addressBook, fabric, environment, keyFile, credentials);
+                    directory,
+                    settings,
+                    advertised,
+                    addressBook,
+                    fabric,
+                    fabric.view(),
+                    environment,
+                    keyFile,
+                    credentials);
         } catch (IOException | RuntimeException e) {
             cleanUp(directory, fabric, true);
             throw e;
@@ -366,6 +374,7 @@ final class ManagerLauncher {
             SealingKeyFile keyFile,
             ManagerCredentials credentials)
             throws IOException {
+        FabricStateView storedState = fabric.view();
         Runnable renewal = renewalTask(directory, settings, credentials, fabric, keyFile, environment);
         renewal.run();
         ManagerRemovalDetector detector = ManagerRemovalDetector.of(directory, credentials, fabric);
@@ -380,7 +389,7 @@ final class ManagerLauncher {
         AdvertisedAddresses advertised = AdvertisedAddresses.of(current, endpoints, environment.featureLevel(), keyFile)
                 .withPorts(new WireGuardPorts(current.wireguardPort(), current.sparePort()));
         return ManagerServer.serve(
-                directory, current, advertised, addressBook, fabric, environment, keyFile, credentials);
+                directory, current, advertised, addressBook, fabric, storedState, environment, keyFile, credentials);
     }
 
     private static ManagerAddressBook loadAddressBook(DataDirectory directory, NodeId self, InstantSource clock)

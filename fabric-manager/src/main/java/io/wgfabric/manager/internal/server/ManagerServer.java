@@ -171,13 +171,18 @@ public final class ManagerServer implements AutoCloseable {
         return DataDirectory.settings(dataDirectory);
     }
 
-    /** Starts a manager's REST API and other services. On success, the server owns the data directory and replica. */
+    /**
+     * Starts a manager's REST API and other services. On success, the server owns the data directory and replica.
+     *
+     * @param storedState the state before the replica caught up with the other managers
+     */
     static ManagerServer serve(
             DataDirectory directory,
             ServerSettings settings,
             AdvertisedAddresses advertised,
             ManagerAddressBook addressBook,
             FabricStateReplica fabric,
+            FabricStateView storedState,
             ManagerDependencies environment,
             SealingKeyFile keyFile,
             ManagerCredentials credentials)
@@ -226,6 +231,8 @@ public final class ManagerServer implements AutoCloseable {
             }
             server.resources.addFirst(server.localApi);
             server.localApi.start();
+            // The nodes that lost this manager still have these netmaps, and can then continue with a delta.
+            netmaps.refresh(storedState);
             server.startServices(directory, advertised, addressBook, sealingKeyUpdater, credentials, environment);
         } catch (IOException | RuntimeException e) {
             server.closeResources();
