@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.agent.internal.membership.NodeClientFactory;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.cli.CapturedCliResult;
@@ -16,19 +17,28 @@ import io.wgfabric.manager.internal.storage.DataDirectory;
 import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
+import io.wgfabric.protocol.internal.netmap.SignedNetmapDelta;
+import io.wgfabric.protocol.internal.node.AgentLauncher;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
+import io.wgfabric.protocol.internal.wire.KeepaliveMode;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -78,6 +88,44 @@ class ManagerServerTest extends ClusterTestBase {
                 .anyMatch(replicated ->
                         replicated.id().text().equals(created.path("id").asString())));
         await().until(() -> view(restarted).digest().equals(view(second).digest()));
+    }
+
+    @Test
+    @Tag("integration")
+    void restartedManagerSendsTheChangesThatItMissedAsADelta() throws Exception {
+        ManagerServer first = cluster.init("m1");
+        ManagerServer second = cluster.joinManager("m2", first);
+        ManagerServer third = cluster.joinManager("m3", first);
+        LocalNodeStore peer = cluster.joinPeer("p1", third).store();
+        String query = "?epoch=1&revision="
+                + peer.restoreNetmap(InstantSource.system()).revision() + "&signer="
+                + cluster.keyring(first).signer().id();
+        third.close();
+        cluster.joinPeer("missed", first);
+        second.close();
+        first.close();
+
+        var awaitsQuorum = new CountDownLatch(1);
+        var environment = new ManagerDependencies(
+                TestHttpServerFactory.DEFAULT,
+                ReplicatedLogFactory::overTcp,
+                AgentLauncher::load,
+                InstantSource.system(),
+                progress -> awaitsQuorum.countDown());
+        var restarted = CompletableFuture.supplyAsync(unchecked(() -> cluster.run("m3", environment)));
+        awaitsQuorum.await();
+        cluster.run("m1");
+
+        try (ControlPlaneClient client = NodeClientFactory.of(peer, List.of(api(restarted.get())));
+                var watch = new BufferedReader(
+                        new InputStreamReader(client.openStream("/v1/watch" + query), StandardCharsets.UTF_8))) {
+            String update = watch.lines()
+                    .skip(1)
+                    .filter(line -> KeepaliveMode.ofLine(line).isEmpty())
+                    .findFirst()
+                    .orElseThrow();
+            assertTrue(SignedNetmapDelta.hasDeltaFraming(update) && update.contains("missed"), update);
+        }
     }
 
     @Test
