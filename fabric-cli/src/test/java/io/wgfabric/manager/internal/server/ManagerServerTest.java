@@ -113,6 +113,7 @@ class ManagerServerTest extends ClusterTestBase {
                 InstantSource.system(),
                 progress -> awaitsQuorum.countDown());
         var restarted = CompletableFuture.supplyAsync(unchecked(() -> cluster.run("m3", environment)));
+        var unused = restarted.whenComplete((server, failure) -> awaitsQuorum.countDown());
         awaitsQuorum.await();
         cluster.run("m1");
 
