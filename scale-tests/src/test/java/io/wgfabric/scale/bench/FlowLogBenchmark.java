@@ -14,6 +14,7 @@ import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,9 +38,28 @@ public final class FlowLogBenchmark {
     private final Map<String, Samples> samples = new LinkedHashMap<>();
     private boolean isOn;
 
-    record Samples(List<Double> on, List<Double> off) {}
+    /** Compares means, because a median would discard the transfers during which a node reports its flows. */
+    record Samples(List<Double> on, List<Double> off) {
+        double ratio() {
+            return mean(on) / mean(off);
+        }
+
+        /** Returns the standard error of the ratio, or NaN for one round. */
+        double standardError() {
+            double squares = IntStream.range(0, on.size())
+                    .mapToDouble(i -> Math.pow(on.get(i) - ratio() * off.get(i), 2))
+                    .sum();
+            return Math.sqrt(squares / (on.size() - 1) / on.size()) / mean(off);
+        }
+
+        static double mean(List<Double> values) {
+            return values.stream().mapToDouble(value -> value).average().orElseThrow();
+        }
+    }
 
     private record Server(String kind, Address address) {}
+
+    private record Workload(String name, Address address, int port) {}
 
     private FlowLogBenchmark(BenchmarkRun run, ClusterDriver fabric) {
         this.run = run;
@@ -59,23 +79,29 @@ public final class FlowLogBenchmark {
     private void measure() throws IOException {
         NodeDriver idlePeer = UserspacePeerBenchmark.join(fabric, "--userspace");
         List<Server> servers = startServers();
-        servers.forEach(server -> transfer(server, 1));
+        List<Workload> workloads = new ArrayList<>();
+        for (Server server : servers) {
+            workloads.add(new Workload(server.kind() + ": TCP Mbit/s", server.address(), TcpTransferMain.DISCARD_PORT));
+            workloads.add(
+                    new Workload(server.kind() + ": connections/s", server.address(), TcpTransferMain.CONNECT_PORT));
+        }
+        Runnable transfers = () -> workloads.forEach(this::transfer);
+        inTurns(transfers);
         samples.clear();
-        for (int round = 0; round < BenchmarkRun.intOption("rounds", 12); round++) {
-            inTurns(() -> servers.forEach(server -> transfer(server, BenchmarkRun.intOption("seconds", 3))));
+        for (int round = 0; round < BenchmarkRun.intOption("rounds", 24); round++) {
+            inTurns(transfers);
+            // Nodes report at fixed times after a change of the setting. Each workload takes its turn at those times.
+            Collections.rotate(workloads, round % 2);
         }
         inTurns(() ->
                 measureIdle(new TreeMap<>(Map.of("kernel", fabric.node("p3").host(), "userspace", idlePeer.host()))));
-        var table = new MarkdownTable("measurement", "on", "off", "ratio");
+        var table = new MarkdownTable("measurement", "on", "off", "ratio", "standard error");
         samples.forEach((name, values) -> table.addRow(
                 name,
-                Math.round(BenchmarkRun.median(values.on())),
-                Math.round(BenchmarkRun.median(values.off())),
-                BenchmarkRun.format(
-                        "%.2f",
-                        BenchmarkRun.median(IntStream.range(0, values.on().size())
-                                .mapToObj(i -> values.on().get(i) / values.off().get(i))
-                                .toList()))));
+                Math.round(Samples.mean(values.on())),
+                Math.round(Samples.mean(values.off())),
+                BenchmarkRun.format("%.3f", values.ratio()),
+                values.on().size() > 1 ? BenchmarkRun.format("%.3f", values.standardError()) : "-"));
         run.report(table, samples);
     }
 
@@ -109,14 +135,14 @@ public final class FlowLogBenchmark {
         measurement.run();
     }
 
-    private void transfer(Server server, int seconds) {
-        NamespaceTestHost client = fabric.node("p1").host();
+    private void transfer(Workload workload) {
         add(
-                server.kind() + ": TCP Mbit/s",
-                UserspacePeerBenchmark.transfer(client, server.address(), TcpTransferMain.DISCARD_PORT, seconds));
-        add(
-                server.kind() + ": connections/s",
-                UserspacePeerBenchmark.transfer(client, server.address(), TcpTransferMain.CONNECT_PORT, seconds));
+                workload.name(),
+                UserspacePeerBenchmark.transfer(
+                        fabric.node("p1").host(),
+                        workload.address(),
+                        workload.port(),
+                        BenchmarkRun.intOption("seconds", 3)));
     }
 
     private void measureIdle(Map<String, NamespaceTestHost> hosts) {

@@ -20,13 +20,16 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Renders the rules that record one window of flows, as an extension of the packet filter's table. They change no
- * verdict. The names of a window's objects end with its ID. For each verdict and address family, it has these sets:
+ * Renders the rules that record flows, as an extension of the packet filter's table. They change no verdict.
+ *
+ * <p>A window is recorded in a <em>buffer</em>: a group of sets, and the chains that fill them. Their names end with the
+ * buffer's ID. For each verdict and address family, a buffer has these sets:
  *
  * <ul>
  *   <li>{@code seen} has the flows, and {@code counts} their new connections. They are separate because a lookup would
  *       increment a counter.
  *   <li>{@code nodes} and {@code hosts} have what is left of each source's share, inside and outside the pools.
+ *   <li>{@code routed} has what is left of the limit for all sources outside the pools.
  *   <li>{@code subnets}, one for each prefix length, has what is left of each subnet's reserve.
  *   <li>{@code exceeded} has the sources that have needed more, and {@code overflow} their new connections.
  * </ul>
@@ -41,7 +44,7 @@ final class FlowRulesRenderer {
     private static final int MAX_FLOWS = 12_000;
     private static final int MAX_SOURCES = 6_000;
 
-    /** The flows that one chain accepts from outside the pools, where a router can choose any source address. */
+    /** The flows that a window accepts from outside the pools, where a router can choose any source address. */
     private static final int MAX_SUBNET_FLOWS = 2_000;
 
     /** The further flows that are divided among the approved subnets, so that no router can use up another's. */
@@ -52,6 +55,7 @@ final class FlowRulesRenderer {
 
     private static final String HAS_PORTS = "meta l4proto { tcp, udp } ";
     private static final List<Boolean> FAMILIES = List.of(true, false);
+    private static final List<String> VERDICTS = List.of("allowed", "denied");
 
     /** Where a packet is recorded. Inbound, it has passed destination NAT, which the policy does not see. */
     private enum Point {
@@ -74,30 +78,65 @@ final class FlowRulesRenderer {
         }
     }
 
-    private final NftablesTable table = new NftablesTable();
+    private final NftablesTable table;
     private final PacketFilter.Config config;
-    private final long window;
+    private final long buffer;
 
-    private FlowRulesRenderer(PacketFilter.Config config, long window) {
+    private FlowRulesRenderer(NftablesTable table, PacketFilter.Config config, long buffer) {
+        this.table = table;
         this.config = config;
-        this.window = window;
+        this.buffer = buffer;
     }
 
-    /** @param unread the earlier windows whose objects must remain, so that they can be read */
-    static NftablesRuleset render(
-            String interfaceName, PacketFilter.Config config, long window, Collection<Long> unread) {
-        var renderer = new FlowRulesRenderer(config, window);
-        unread.forEach(renderer::declare);
-        renderer.declare(window);
-        renderer.addHooks(interfaceName);
-        for (Point point : Point.values()) {
-            renderer.addDispatch(point);
+    /**
+     * Renders everything except the {@linkplain #renderWindow choice of a buffer}.
+     *
+     * @param usable the buffers that a window can use
+     * @param unread further buffers whose sets must remain, so that they can be read
+     */
+    static NftablesRuleset renderBuffers(
+            String interfaceName, PacketFilter.Config config, Collection<Long> usable, Collection<Long> unread) {
+        var table = new NftablesTable();
+        unread.forEach(id -> new FlowRulesRenderer(table, config, id).declare());
+        addHooks(table, interfaceName, config);
+        skipClusterTraffic(table, Point.INBOUND, config);
+        skipClusterTraffic(table, Point.OUTBOUND, config);
+        for (long id : usable) {
+            var renderer = new FlowRulesRenderer(table, config, id);
+            renderer.declare();
+            Stream.of(Point.values()).forEach(renderer::addDispatch);
         }
-        return renderer.table.build();
+        return table.build();
     }
 
-    private void declare(long id) {
-        table.declare("counter", "lost_" + id, "packets 0 bytes 0;");
+    /** Adds the few rules that direct a window's packets to a buffer. Installing them empties that buffer. */
+    static NftablesRuleset renderWindow(NftablesRuleset buffers, long buffer, long startMillis) {
+        var table = new NftablesTable();
+        for (Point point : Point.values()) {
+            table.chain(point.chain()).add("goto " + point.chain() + "_" + buffer);
+        }
+        // The comment makes each window replace the rule, which resets its limit.
+        table.chain(ANNOUNCE_CHAIN)
+                .add(limit(1) + " meta nftrace set 1 goto flows_announced comment \"buffer " + buffer + " since "
+                        + startMillis + '"');
+        table.chain("flows_announced").add("meta nftrace set 0");
+        return buffers.extendedBy(table.build()).withActiveSets("_" + buffer);
+    }
+
+    /** Returns the type and name of each object that has a buffer's results, such as {@code counter lost_1}. */
+    static List<String> results(long buffer) {
+        List<String> objects = new ArrayList<>(List.of("counter lost_" + buffer));
+        for (boolean v4 : FAMILIES) {
+            for (String verdict : VERDICTS) {
+                Stream.of("seen", "counts", "exceeded", "overflow")
+                        .forEach(set -> objects.add("set " + set + suffix(verdict, v4, buffer)));
+            }
+        }
+        return objects;
+    }
+
+    private void declare() {
+        table.declare("counter", "lost_" + buffer, "packets 0 bytes 0;");
         for (boolean v4 : FAMILIES) {
             String address = family(v4) + "_addr";
             String flow = address + " . " + address + " . inet_proto . inet_service";
@@ -106,10 +145,11 @@ final class FlowRulesRenderer {
                     "attempts_" + family(v4),
                     "type " + flow + " . inet_service; flags dynamic, timeout; timeout 2m; gc-interval 30s; size "
                             + MAX_ATTEMPTS + ";");
-            for (String verdict : List.of("allowed", "denied")) {
-                String suffix = suffix(verdict, v4, id);
+            for (String verdict : VERDICTS) {
+                String suffix = suffix(verdict, v4, buffer);
                 declareSets(flow, MAX_FLOWS, "seen" + suffix, "counts" + suffix);
                 declareSets(address + " . ct_state", MAX_SOURCES, "nodes" + suffix, "hosts" + suffix);
+                declareSets("nf_proto", FAMILIES.size(), "routed" + suffix);
                 declareSets(address, FlowRecorder.FLOWS_PER_SOURCE, "exceeded" + suffix, "overflow" + suffix);
             }
         }
@@ -129,21 +169,22 @@ final class FlowRulesRenderer {
         return "_" + verdict + "_" + family(v4) + "_" + id;
     }
 
-    private void addHooks(String interfaceName) {
+    private static void addHooks(NftablesTable table, String interfaceName, PacketFilter.Config config) {
         String overlay = NftablesTable.set(NftablesTable.quoted(WireGuardBackendFactory.allInterfaces(interfaceName)));
         // The hooks see all packets of the host, so the cheapest condition comes first.
         String request = "ct direction original ";
         String inbound = "goto " + Point.INBOUND.chain();
         String denied = request + "jump " + Point.DENIED.chain();
         List<Prefix> sites = config.forwarding().sites();
-        hook("input")
+        hook(table, "input")
                 .add(request + "iifname " + overlay + " " + inbound)
                 .add(
                         table.in("saddr", sites),
                         table.in("daddr", config.ownAddresses()),
                         request + "iifname != \"lo\" " + inbound);
-        hook("forward").add(request + "iifname " + overlay + " oifname != " + overlay + " " + inbound);
-        hook("postrouting").add(request + "oifname " + overlay + " goto " + Point.OUTBOUND.chain());
+        hook(table, "forward").add(request + "iifname " + overlay + " oifname != " + overlay + " " + inbound);
+        String outbound = request + "oifname " + overlay;
+        Chain postrouting = hook(table, "postrouting");
         table.chain(DropReason.POLICY.chain()).add(denied);
         table.chain(DropReason.UNROUTED.chain()).add("iifname " + overlay + " " + denied);
         table.chain(DropStatistics.REJECT_CHAIN).add(denied);
@@ -155,22 +196,18 @@ final class FlowRulesRenderer {
             table.chain("flows_relayed")
                     .add(PacketFilterRenderer.IS_SYN + "return")
                     .add("accept");
-            table.chain(Point.OUTBOUND.chain())
-                    .add(table.notIn("saddr", own), table.notIn("daddr", own), "jump flows_relayed");
+            postrouting.add(table.notIn("saddr", own), table.notIn("daddr", own), outbound + " jump flows_relayed");
         }
-        // The comment makes each window replace the rule, which resets its limit.
-        table.chain(ANNOUNCE_CHAIN)
-                .add(limit(1) + " meta nftrace set 1 goto flows_announced comment \"window " + window + '"');
-        table.chain("flows_announced").add("meta nftrace set 0");
+        postrouting.add(outbound + " goto " + Point.OUTBOUND.chain());
     }
 
-    private Chain hook(String hook) {
+    private static Chain hook(NftablesTable table, String hook) {
         return table.chain("flows_" + hook)
                 .add("type filter hook " + hook + " priority " + AFTER_FILTERS + "; policy accept;");
     }
 
     private void addDispatch(Point point) {
-        Chain chain = table.chain(point.chain());
+        Chain chain = table.chain(point.chain() + "_" + buffer);
         for (boolean hasPorts : List.of(true, false)) {
             for (boolean v4 : FAMILIES) {
                 // A related packet without ports is an ICMP error.
@@ -178,12 +215,9 @@ final class FlowRulesRenderer {
                         + "goto " + record(point, v4, hasPorts).name());
             }
         }
-        if (point != Point.DENIED) {
-            skipClusterTraffic(point);
-        }
     }
 
-    private void skipClusterTraffic(Point point) {
+    private static void skipClusterTraffic(NftablesTable table, Point point, PacketFilter.Config config) {
         Chain chain = table.chain(point.chain() + "_skip").add(table.in("daddr", config.devices()), "return");
         for (FilterRule rule : Objects.requireNonNull(config.unrecorded())) {
             List<Prefix> servers = Objects.requireNonNullElse(rule.to(), config.ownAddresses());
@@ -199,53 +233,47 @@ final class FlowRulesRenderer {
     }
 
     private Chain record(Point point, boolean v4, boolean hasPorts) {
-        String suffix = suffix(point.verdict, v4, window);
+        String suffix = suffix(point.verdict, v4, buffer);
         String source = header(v4) + " saddr";
         String flow = source + " . " + point.tuple + header(v4) + " daddr . meta l4proto . "
                 + (hasPorts ? point.port : "th dport & 0");
         // Without a protocol in the same rule, nft does not know the type of a tracked port.
-        String lookup = (hasPorts && point == Point.INBOUND ? HAS_PORTS : "") + flow;
-        String isSeen = lookup + " @seen" + suffix;
-        String isUnseen = lookup + " != @seen" + suffix;
+        String protocol = hasPorts && point == Point.INBOUND ? HAS_PORTS : "";
+        String isSeen = protocol + flow + " @seen" + suffix;
         // Established connections have their own share, so that a scan does not hide those that succeed.
         String takeShare = suffix + " { " + source + " . ct state " + limit(FlowRecorder.FLOWS_PER_SOURCE) + " } ";
-        String insert = "add @seen" + suffix + " { " + flow + " }";
-        String count = " add @counts" + suffix + " { " + flow + " counter } return";
+        String takeRouted = "add @routed" + suffix + " { meta nfproto " + limit(MAX_SUBNET_FLOWS) + " } ";
+        // A full set or a used-up share ends the rule before its verdict.
+        String insert = protocol + "add @seen" + suffix + " { " + flow + " } return";
 
-        Chain chain = table.chain(point.chain() + "_" + family(v4) + (hasPorts ? "_ports" : ""));
+        Chain chain = table.chain(point.chain() + "_" + family(v4) + (hasPorts ? "_ports_" : "_") + buffer);
+        Chain add = table.chain(chain.name() + "_add");
+        chain.add(protocol + flow + " != @seen" + suffix + " jump " + add.name());
         if (point != Point.DENIED) {
-            // Nearly all packets belong to a known flow, and leave after these two rules.
-            chain.add("ct status confirmed " + isSeen + " return");
-            if (hasPorts) {
-                chain.add("ct status & confirmed == 0 " + PacketFilterRenderer.IS_SYN + isSeen + count);
-            }
-            chain.add(isUnseen + " jump " + point.chain() + "_skip");
+            add.add("jump " + point.chain() + "_skip");
         }
-        chain.add(isUnseen + " jump " + chain.name() + "_add");
-        Chain add = table.chain(chain.name() + "_add")
-                .add("jump " + ANNOUNCE_CHAIN)
-                .add(only(v4, table.in("saddr", config.pools())), isUnseen + " add @nodes" + takeShare + insert)
-                .add(
-                        only(v4, table.notIn("saddr", config.pools())),
-                        isUnseen + " add @hosts" + takeShare + limit(MAX_SUBNET_FLOWS) + " " + insert);
-        addSubnetReserves(add, v4, suffix, isUnseen, insert);
-        add.add(isUnseen + " add @exceeded" + suffix + " { " + source + " } return");
+        add.add("jump " + ANNOUNCE_CHAIN)
+                .add(only(v4, table.in("saddr", config.pools())), "add @nodes" + takeShare + insert)
+                .add(only(v4, table.notIn("saddr", config.pools())), "add @hosts" + takeShare + takeRouted + insert);
+        addSubnetReserves(add, v4, suffix, insert);
+        add.add("add @exceeded" + suffix + " { " + source + " } return");
         if (point == Point.DENIED) {
             String attempt = flow + (hasPorts ? " . th sport" : " . th sport & 0");
             String remember = "update @attempts_" + family(v4) + " { " + attempt + " }";
             chain.add(attempt + " @attempts_" + family(v4) + " " + remember + " return")
                     .add(isSeen + " " + remember);
         } else {
-            add.add("ct status confirmed " + isUnseen + " " + limit(1) + " counter name lost_" + window);
+            add.add("ct status confirmed " + limit(1) + " counter name lost_" + buffer);
+            // Nearly all packets belong to a known connection, and leave here after one lookup.
             chain.add("ct status confirmed return").add("tcp flags & syn == 0 return");
         }
-        return chain.add(isSeen + count)
+        return chain.add(isSeen + " add @counts" + suffix + " { " + flow + " counter } return")
                 .add("add @overflow" + suffix + " { " + source + " counter } return")
-                .add("counter name lost_" + window);
+                .add("counter name lost_" + buffer);
     }
 
     /** Charges a flow to the most specific subnet of its source, with one rule for each prefix length. */
-    private void addSubnetReserves(Chain chain, boolean v4, String suffix, String isUnseen, String insert) {
+    private void addSubnetReserves(Chain chain, boolean v4, String suffix, String insert) {
         List<Prefix> subnets = config.overlayPrefixes().stream()
                 .filter(prefix -> prefix.isV4() == v4 && !config.pools().contains(prefix))
                 .toList();
@@ -260,7 +288,7 @@ final class FlowRulesRenderer {
             chain.add(
                     table.in("saddr", prefixes),
                     table.notIn("saddr", charged),
-                    isUnseen + " add @" + set + " { " + key + reserve + " } " + insert);
+                    "add @" + set + " { " + key + reserve + " } " + insert);
             charged.addAll(prefixes);
         });
     }

@@ -9,13 +9,13 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Reads the sets of {@link FlowRulesRenderer} from the numeric listing of their table. */
 final class FlowSetParser {
-    private static final Pattern CURRENT_WINDOW = Pattern.compile("comment \"window (\\d+)\"");
+    private static final Pattern CURRENT_WINDOW = Pattern.compile("comment \"buffer (\\d+) since (\\d+)\"");
     private static final Pattern SET =
             Pattern.compile("set (seen|counts|exceeded|overflow)_(allowed|denied)_ipv._(\\d+) \\{[^{}]*\\{([^}]*)}");
     private static final Map<String, Protocol> PROTOCOLS =
@@ -23,13 +23,22 @@ final class FlowSetParser {
 
     private FlowSetParser() {}
 
-    /** Returns the ID of the window that the rules add to, if they record flows. */
-    static Optional<Long> currentWindow(String listing) {
-        return CURRENT_WINDOW.matcher(listing).results().findFirst().map(match -> Long.parseLong(match.group(1)));
+    /** Returns the window that the listed rules add to, with its start. It is empty if they record no flows. */
+    static Window parseCurrent(String listing, PacketFilter.Config config) {
+        Matcher current = CURRENT_WINDOW.matcher(listing);
+        if (!current.find()) {
+            return Window.EMPTY;
+        }
+        Window found = parse(listing, Long.parseLong(current.group(1)), config);
+        return new Window(
+                found.flows(),
+                found.overflows(),
+                found.lost(),
+                TimeUnit.MILLISECONDS.toNanos(Long.parseLong(current.group(2))));
     }
 
-    static Window parse(String listing, long window, PacketFilter.Config config) {
-        Matcher lost = Pattern.compile("counter lost_" + window + " \\{\\s*packets (\\d+)")
+    static Window parse(String listing, long buffer, PacketFilter.Config config) {
+        Matcher lost = Pattern.compile("counter lost_" + buffer + " \\{\\s*packets (\\d+)")
                 .matcher(listing);
         if (!lost.find()) {
             return Window.LOST;
@@ -37,7 +46,7 @@ final class FlowSetParser {
         Map<String, Long> connections = new HashMap<>();
         SET.matcher(listing)
                 .results()
-                .filter(set -> Long.parseLong(set.group(3)) == window)
+                .filter(set -> Long.parseLong(set.group(3)) == buffer)
                 .forEach(set -> {
                     for (String element : set.group(4).split(",", -1)) {
                         String[] parts = element.strip().split(" counter packets | bytes ", -1);

@@ -14,6 +14,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
 
 /**
  * Maintains the agent's own nftables tables on this host. Other programs flush the ruleset when they load theirs, so
@@ -124,6 +125,25 @@ public final class NftablesFirewall {
     /** Returns the numeric output of {@code nft list}, or an empty string if the object does not exist. */
     String list(String object) {
         return isInstalled() ? runner.run(NFT, "-n", "list " + object).text() : "";
+    }
+
+    /**
+     * Returns a listing that includes these objects of a table, if they exist. Only the interactive mode can list a
+     * selection of sets. Not every build of nft has that mode, so the whole table is the fallback.
+     *
+     * @param objects the type and name of each object, such as {@code set hosts}
+     */
+    String list(String table, NftablesRuleset rules, List<String> objects) {
+        String commands = objects.stream()
+                .map(object -> rules.command("list", table, object))
+                .collect(Collectors.joining());
+        // Without a home directory, nft keeps no command history.
+        ProcessRunner.Result result = runner.run(
+                List.of("env", "HOME=/dev/null", NFT, "-n", "-i"), commands.getBytes(StandardCharsets.US_ASCII));
+        String listing = result.text();
+        return result.isSuccess() && objects.stream().allMatch(object -> listing.contains(object + " {"))
+                ? listing
+                : list("table " + rules.qualify(table));
     }
 
     /**

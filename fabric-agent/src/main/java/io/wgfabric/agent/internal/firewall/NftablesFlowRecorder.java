@@ -5,16 +5,20 @@ import io.wgfabric.agent.internal.flows.FlowRecorder.Window;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.util.List;
+import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records flows in the packet filter's table. One transaction points the rules at new sets, and only then are the old
- * ones read, so that each connection is counted in exactly one window. Not thread-safe.
+ * Records flows in the packet filter's table. One transaction points the rules at an empty buffer, and only then is the
+ * old one read, so that each connection is counted in exactly one window. Two buffers normally take turns, because
+ * creating one is expensive. Not thread-safe.
  */
 final class NftablesFlowRecorder implements FlowRecorder {
     private static final Logger LOGGER = System.getLogger(NftablesFlowRecorder.class.getName());
@@ -22,6 +26,9 @@ final class NftablesFlowRecorder implements FlowRecorder {
     // The backoff after the kernel has rejected the rules. An attempt can be slow, and resets the filter's counters.
     private static final int MIN_RETRY_WINDOWS = 4;
     private static final int MAX_RETRY_WINDOWS = 256;
+
+    /** A buffer with more flows is replaced. Emptying it would send every {@code nft monitor} an event for each element. */
+    private static final int MAX_FLOWS_FOR_REUSE = 100;
 
     private record Filter(PacketFilter.Config config, NftablesRuleset rules) {}
 
@@ -35,10 +42,26 @@ final class NftablesFlowRecorder implements FlowRecorder {
     /** The filter's rules with those that record flows; null if the kernel has rejected them, or flow logs are off. */
     private @Nullable NftablesRuleset extended;
 
-    /** A window's ID is its start in milliseconds of the monotonic clock, which lasts as long as the table does. */
-    private long window = nowMillis();
+    /** The part of {@link #extended} that stays the same while two buffers take turns; null if it is out of date. */
+    private @Nullable NftablesRuleset withBuffers;
 
-    /** The windows that have ended, and whose sets another thread has yet to read. */
+    /** Whether those rules keep a third buffer until it has been read. */
+    private boolean retainsUnread;
+
+    /** The start of the window in milliseconds of the monotonic clock, which lasts as long as the table does. */
+    private long startMillis = nowMillis();
+
+    // The IDs of the buffers of the current and the previous window. They are equal while there is only one buffer.
+    private long active;
+    private long standby;
+
+    /** The ID of the buffer that was created last. */
+    private long lastBuffer;
+
+    /** The last buffer that was read and can be used again. */
+    private final AtomicLong reusable = new AtomicLong(-1);
+
+    /** The buffers that another thread has yet to read. */
     private final Set<Long> unread = new ConcurrentSkipListSet<>();
 
     /** The number of consecutive windows that have ended without the rules that record flows. */
@@ -61,12 +84,16 @@ final class NftablesFlowRecorder implements FlowRecorder {
     String apply(PacketFilter.Config config, NftablesRuleset rules) {
         Filter before = filter;
         filter = config.unrecorded() == null ? null : new Filter(config, rules);
+        if (!Objects.equals(filter, before)) {
+            withBuffers = null;
+        }
         if (filter == null) {
             extended = null;
-        } else if (before == null || (extended != null && !filter.equals(before))) {
+            standby = active;
+        } else if (before == null || (extended != null && withBuffers == null)) {
             extended = extend(filter);
             if (before == null && !firewall.isManaged(table)) {
-                inherited = read(listing -> parseInherited(listing, config));
+                inherited = read(() -> FlowSetParser.parseCurrent(firewall.list("table inet " + table), config));
             }
         }
         String error = load(rules);
@@ -79,7 +106,13 @@ final class NftablesFlowRecorder implements FlowRecorder {
     }
 
     private NftablesRuleset extend(Filter current) {
-        return current.rules().extendedBy(FlowRulesRenderer.render(interfaceName, current.config(), window, unread));
+        if (withBuffers == null) {
+            Set<Long> usable = new TreeSet<>(List.of(active, standby));
+            retainsUnread = !usable.containsAll(unread);
+            withBuffers = current.rules()
+                    .extendedBy(FlowRulesRenderer.renderBuffers(interfaceName, current.config(), usable, unread));
+        }
+        return FlowRulesRenderer.renderWindow(withBuffers, active, startMillis);
     }
 
     private String load(NftablesRuleset rules) {
@@ -89,6 +122,13 @@ final class NftablesFlowRecorder implements FlowRecorder {
         String error;
         try {
             error = firewall.apply(table, extended);
+            if (!error.isEmpty() && standby != active) {
+                // In a user namespace, the kernel accepts only small transactions. The next window adds a buffer again.
+                standby = active;
+                withBuffers = null;
+                extended = extend(Objects.requireNonNull(filter));
+                error = firewall.apply(table, extended);
+            }
         } catch (NetworkConfigException e) {
             if (Thread.currentThread().isInterrupted()) {
                 throw e;
@@ -104,16 +144,6 @@ final class NftablesFlowRecorder implements FlowRecorder {
             extended = null;
         }
         return filterError;
-    }
-
-    private static Window parseInherited(String listing, PacketFilter.Config config) {
-        return FlowSetParser.currentWindow(listing)
-                .map(id -> {
-                    Window found = FlowSetParser.parse(listing, id, config);
-                    return new Window(
-                            found.flows(), found.overflows(), found.lost(), TimeUnit.MILLISECONDS.toNanos(id));
-                })
-                .orElse(Window.EMPTY);
     }
 
     @Override
@@ -135,9 +165,9 @@ final class NftablesFlowRecorder implements FlowRecorder {
         }
 
         traces = firewall.traceCount();
-        long ended = window;
+        long ended = active;
         unread.add(ended);
-        window = Math.max(window + 1, nowMillis());
+        switchBuffers();
         extended = extend(current);
         boolean isReadable = tryLoad(current) && failedWindows == 0;
         Window earlier =
@@ -146,13 +176,36 @@ final class NftablesFlowRecorder implements FlowRecorder {
         inherited = Window.EMPTY;
         return () -> {
             try {
-                return isReadable
-                        ? earlier.plus(read(listing -> FlowSetParser.parse(listing, ended, current.config())))
-                        : earlier;
+                return isReadable ? earlier.plus(readBuffer(ended, current)) : earlier;
             } finally {
                 unread.remove(ended);
             }
         };
+    }
+
+    private void switchBuffers() {
+        long ended = active;
+        startMillis = Math.max(startMillis + 1, nowMillis());
+        if (!unread.contains(standby) && reusable.compareAndSet(standby, -1)) {
+            active = standby;
+        } else {
+            active = ++lastBuffer;
+            withBuffers = null;
+        }
+        standby = extended == null ? active : ended;
+        if (retainsUnread || extended == null) {
+            withBuffers = null;
+        }
+    }
+
+    private Window readBuffer(long buffer, Filter current) {
+        Window window = read(() -> FlowSetParser.parse(
+                firewall.list(table, current.rules(), FlowRulesRenderer.results(buffer)), buffer, current.config()));
+        // Emptying the sets would not reset the counter of losses.
+        if (window.lost() == 0 && window.overflows().isEmpty() && window.flows().size() <= MAX_FLOWS_FOR_REUSE) {
+            reusable.set(buffer);
+        }
+        return window;
     }
 
     /** Returns whether the rules that record flows are active. */
@@ -162,13 +215,16 @@ final class NftablesFlowRecorder implements FlowRecorder {
         } catch (NetworkConfigException e) {
             LOGGER.log(Level.WARNING, "Cannot start a new window of flows: {0}", e.getMessage());
             traces = -1;
+            // A reused buffer has not been emptied, and its flows must not be reported again.
+            active = ++lastBuffer;
+            withBuffers = null;
             return false;
         }
     }
 
-    private Window read(Function<String, Window> parser) {
+    private static Window read(Supplier<Window> reader) {
         try {
-            return parser.apply(firewall.list("table inet " + table));
+            return reader.get();
         } catch (NetworkConfigException | IllegalArgumentException e) {
             LOGGER.log(Level.WARNING, "Cannot read the recorded flows: {0}", e.getMessage());
             return Window.LOST;

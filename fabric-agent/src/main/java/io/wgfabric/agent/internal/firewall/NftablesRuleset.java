@@ -24,16 +24,24 @@ public final class NftablesRuleset {
     private final String body;
     private final @Nullable NftablesRuleset base;
 
+    /** See {@link #withActiveSets}. */
+    private final @Nullable String activeSuffix;
+
     /**
      * @param objects the definition of each set or counter, by its type and name, such as {@code set hosts}
      * @param chains the lines of each chain, by its name
      */
     NftablesRuleset(String family, Map<String, String> objects, Map<String, String> chains) {
-        this(family, objects, chains, null);
+        this(family, objects, chains, null, null);
     }
 
     private NftablesRuleset(
-            String family, Map<String, String> objects, Map<String, String> chains, @Nullable NftablesRuleset base) {
+            String family,
+            Map<String, String> objects,
+            Map<String, String> chains,
+            @Nullable NftablesRuleset base,
+            @Nullable String activeSuffix) {
+        this.activeSuffix = activeSuffix;
         this.base = base;
         this.family = family;
         this.objects = Collections.unmodifiableMap(new LinkedHashMap<>(objects));
@@ -47,7 +55,12 @@ public final class NftablesRuleset {
         allObjects.putAll(extension.objects);
         Map<String, String> allChains = new LinkedHashMap<>(chains);
         extension.chains.forEach((name, lines) -> allChains.put(name, lines + chains.getOrDefault(name, "")));
-        return new NftablesRuleset(family, allObjects, allChains, this);
+        return new NftablesRuleset(family, allObjects, allChains, base(), activeSuffix);
+    }
+
+    /** Returns a copy in which the sets with this suffix are in use. The {@link #update} that begins to use them empties them. */
+    NftablesRuleset withActiveSets(String suffix) {
+        return new NftablesRuleset(family, objects, chains, base, suffix);
     }
 
     /** Returns these rules without an {@linkplain #extendedBy extension}. */
@@ -115,9 +128,7 @@ public final class NftablesRuleset {
                 deletions.append(command("delete", table, object.getKey()));
             } else if (!definition.equals(object.getValue())) {
                 return Optional.empty();
-            } else if (definition.contains("flags dynamic")
-                    && base().objects.containsKey(object.getKey())
-                    && !base().equals(previous.base())) {
+            } else if (definition.contains("flags dynamic") && isOutdated(object.getKey(), previous)) {
                 flushes.append(command("flush", table, object.getKey()));
             }
         }
@@ -127,7 +138,14 @@ public final class NftablesRuleset {
                 + command("rename", table, "chain " + previous.revision() + " " + revision()));
     }
 
-    private String command(String verb, String table, String typeAndName) {
+    private boolean isOutdated(String set, NftablesRuleset previous) {
+        return base().objects.containsKey(set)
+                ? !base().equals(previous.base())
+                : activeSuffix != null && !activeSuffix.equals(previous.activeSuffix) && set.endsWith(activeSuffix);
+    }
+
+    /** Returns a command for one object of a table with this content, such as {@code list set inet TABLE hosts}. */
+    String command(String verb, String table, String typeAndName) {
         int space = typeAndName.indexOf(' ');
         return verb + " " + typeAndName.substring(0, space) + " " + qualify(table) + typeAndName.substring(space)
                 + "\n";

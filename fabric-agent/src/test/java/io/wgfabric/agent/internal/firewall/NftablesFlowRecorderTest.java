@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -120,6 +121,56 @@ class NftablesFlowRecorderTest {
     }
 
     @Test
+    void reusesSmallBuffersWithoutCarryingOverFlowsOrShares() {
+        // Together, the windows of each buffer have more flows than one source's share.
+        for (int first = 1_000; first < 2_400; first += 100) {
+            send("for p in {%d..%d}; do echo >/dev/udp/$0/$p; done".formatted(first, first + 99));
+            assertEquals(
+                    IntStream.range(first, first + 100).boxed().toList(),
+                    filter.flows().endWindow().get().flows().stream()
+                            .map(Flow::port)
+                            .sorted()
+                            .toList());
+        }
+        assertEquals(List.of("lost_0", "lost_1"), buffers());
+
+        send("for p in {100..200}; do echo >/dev/udp/$0/$p; done");
+        assertEquals(101, filter.flows().endWindow().get().flows().size());
+        assertEquals(Window.EMPTY, filter.flows().endWindow().get());
+        assertEquals(List.of("lost_1", "lost_2"), buffers());
+    }
+
+    private List<String> buffers() {
+        return Stream.of(firewall.list("counters").split(" ", -1))
+                .filter(word -> word.startsWith("lost_"))
+                .sorted()
+                .toList();
+    }
+
+    @Test
+    void readsFlowsWithoutTheInteractiveModeOfNft() {
+        restartAgent("bash", "-c", "[[ $* != *' -i'* ]] && exec \"$@\"", "-");
+        send("</dev/tcp/$0/80");
+        assertEquals(
+                List.of(new Flow(client.v4, server.v4, Protocol.TCP, 80, true, 1)),
+                filter.flows().endWindow().get().flows());
+    }
+
+    @Test
+    void keepsRecordingIfOneTransactionCannotCreateTwoBuffers() {
+        restartAgent("bash", "-c", """
+                [[ $2 == -f ]] || exec "$@"
+                rules=$(cat)
+                [[ $rules != *'  chain flows_denied_0 '*'  chain flows_denied_1 '* ]] && exec "$@" <<<"$rules"
+                """, "-");
+        assertEquals(Window.EMPTY, filter.flows().endWindow().get());
+        server.run("nft", "flush", "ruleset");
+        assertEquals(Window.LOST, filter.flows().endWindow().get());
+        send("</dev/tcp/$0/80");
+        assertEquals(1, filter.flows().endWindow().get().flows().size());
+    }
+
+    @Test
     void keepsFilteringIfTheKernelCannotRecord() {
         restartAgent("bash", "-c", "exec \"$@\" < <(sed -u s/nftrace/unsupported/)", "-");
         assertEquals(Window.LOST, filter.flows().endWindow().get());
@@ -147,6 +198,10 @@ class NftablesFlowRecorderTest {
         assertEquals(
                 List.of(new Flow(client.v4, server.v4, Protocol.TCP, 80, true, 1)),
                 readLate.get().flows());
+        for (int window = 0; window < 3; window++) {
+            assertEquals(Window.EMPTY, filter.flows().endWindow().get());
+        }
+        assertEquals(2, buffers().size());
     }
 
     @Test
