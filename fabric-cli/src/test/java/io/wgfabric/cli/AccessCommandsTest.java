@@ -48,7 +48,7 @@ class AccessCommandsTest {
 
     private static String run(Path credential, int expectedExit, String line, String... more) {
         String[] arguments = concat(concat(line.split(" ", -1), more), "--context", credential.toString());
-        CapturedCliResult result = CapturedCliResult.execute(RootCommand.commandLine(arguments), arguments);
+        CapturedCliResult result = CapturedCliResult.execute(arguments);
         assertExitCode(expectedExit, result);
         return result.out() + result.err();
     }

@@ -19,7 +19,7 @@ import tools.jackson.databind.JsonNode;
 public record CapturedCliResult(int exitCode, String out, String err) {
 
     public static CapturedCliResult execute(String... arguments) {
-        return execute(RootCommand.commandLine(), arguments);
+        return execute(RootCommand.commandLine(arguments), arguments);
     }
 
     static CapturedCliResult execute(CommandLine commandLine, String... arguments) {

@@ -80,7 +80,8 @@ final class TestCertificateAuthority {
     private KeyStore keyStoreFor(String id) throws Exception {
         KeyPair memberKeys = keyPair();
         X509Certificate signed = issue(new X500Name("CN=" + id), memberKeys, false);
-        KeyStore keys = KeyStore.getInstance("PKCS12");
+        // PKCS #12 would stretch the password for every member, which takes longer than its handshakes.
+        KeyStore keys = KeyStore.getInstance("JKS");
         keys.load(null, null);
         keys.setKeyEntry("own", memberKeys.getPrivate(), PASSWORD, new Certificate[] {signed, certificate});
         keys.setCertificateEntry("ca", certificate);

@@ -130,7 +130,9 @@ final class OpenApiValidator {
         boolean typeMatches = switch (schema.path("type").asString("")) {
             case "string" ->
                 value.isString()
-                        && value.asString().matches(schema.path("pattern").asString("(?s).*"));
+                        && (!schema.has("pattern")
+                                || value.asString()
+                                        .matches(schema.path("pattern").asString()));
             case "number" -> value.isNumber();
             case "integer" ->
                 value.isInt()
