@@ -40,7 +40,8 @@ import tools.jackson.databind.JsonNode;
  * to {@code target/agents-COUNT/report.html}, even if it fails.
  *
  * <ul>
- *   <li>{@code -Dfabric.agents=2000}: number of agents
+ *   <li>{@code -Dfabric.agents=2000}: number of agents. Each has several threads, so 10,000 need a
+ *       {@code kernel.pid_max} well above its default of 32,768
  *   <li>{@code -Dfabric.groups=1}: with more than one, a policy connects only the agents of the same group. The groups join
  *       one after another, and their size must divide 1,000
  *   <li>{@code -Dfabric.joining=16}: number of concurrent joins
