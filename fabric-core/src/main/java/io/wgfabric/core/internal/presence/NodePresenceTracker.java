@@ -203,8 +203,22 @@ public final class NodePresenceTracker {
         return idle ? List.of() : pairs.reportsOf(node, clock.instant());
     }
 
+    /**
+     * Waits longer for the silent nodes if this one returns after its deadline. After a restart, that shows that nodes are
+     * still reconnecting, even if no handshake has to wait. Each node counts once, so none can hide failures for long.
+     */
+    private void recordFirstHeartbeat(Instant deadline) {
+        Instant now = clock.instant();
+        if (now.isAfter(deadline) && overloads.covers(deadline, now)) {
+            extendOverload(now, /* shedding= */ false);
+        }
+    }
+
     private LastHeartbeat merge(NodeId node, LastHeartbeat latest) {
-        missingSince.remove(node);
+        Instant missing = missingSince.remove(node);
+        if (missing != null) {
+            recordFirstHeartbeat(missing.plus(deadline(node)));
+        }
         if (latest.heartbeat().hasOnlyIdleTunnels()) {
             pairs.clear(node, latest.at());
         }

@@ -347,6 +347,30 @@ class NodePresenceTrackerTest {
     }
 
     @Test
+    void restartedManagerWaitsWhileOtherNodesAreStillReturning() {
+        presence.recordStart(10_000);
+        for (int id = 1; id <= 6; id++) {
+            assertEquals(Status.SUSPECT, presence.status(NodeId.of(id)));
+        }
+        for (int id = 2; id <= 5; id++) {
+            now = now.plusSeconds(70);
+            assertEquals(Status.SUSPECT, presence.status(NODE));
+            presence.recordHeartbeat(NodeId.of(id), heartbeat(1));
+        }
+
+        now = now.plusSeconds(70);
+        presence.recordHeartbeat(NodeId.of(2), heartbeat(1));
+        assertEquals(Status.SUSPECT, presence.status(NodeId.of(7)));
+        presence.recordHeartbeat(NodeId.of(7), heartbeat(1));
+        now = now.plusSeconds(15);
+        assertEquals(
+                Status.OFFLINE, presence.status(NODE), "neither a second return nor a join should extend the wait");
+
+        presence.recordHeartbeat(NodeId.of(6), heartbeat(1));
+        assertEquals(Status.OFFLINE, presence.status(NODE));
+    }
+
+    @Test
     void pausedManagerWaitsForPendingHeartbeats() {
         presence.recordHeartbeat(NODE, heartbeat(1));
         now = now.plusSeconds(30);
