@@ -5,7 +5,6 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.simulation.internal.cluster.ClusterDriver;
 import io.wgfabric.simulation.internal.cluster.NodeDriver;
 import io.wgfabric.simulation.internal.machine.Await;
-import io.wgfabric.simulation.internal.machine.Durations;
 import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.internal.machine.TestFileUtils;
 import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
@@ -40,7 +39,7 @@ final class PathScenarios {
     private static final int PING_UDP_LENGTH = 136;
 
     private static final Pattern ROUND_TRIP = Pattern.compile("time=([\\d.]+) ms");
-    private static final Pattern REPLY_TIME = Pattern.compile("\\[([\\d.]+)\\] \\d+ bytes from");
+    private static final Pattern REPLY_TIME = Pattern.compile("\\[([\\d.]+)\\].* \\d+ bytes");
 
     private PathScenarios() {}
 
@@ -92,7 +91,7 @@ final class PathScenarios {
         void awaitDirect() {
             Await.until("the pings of " + table + " to take the direct path", () -> {
                 Await.sleep(POLL_INTERVAL);
-                return router.countedPackets(table) >= 4 && !replyTimes().isEmpty();
+                return router.countedPackets(table) >= 4 && !replyTimes(log).isEmpty();
             });
         }
 
@@ -105,24 +104,16 @@ final class PathScenarios {
         double awaitOutageSeconds() {
             boolean recovered = Await.poll(RECOVERY_TIMEOUT, () -> {
                 Await.sleep(POLL_INTERVAL);
-                return replyTimes().stream().filter(time -> time > blockedAt).count() > 3L * rate;
+                return replyTimes(log).stream().filter(time -> time > blockedAt).count() > 3L * rate;
             });
             ping.destroy();
-            List<Double> times = replyTimes();
+            List<Double> times = replyTimes(log);
             double longestGap = IntStream.range(1, times.size())
                     .filter(i -> times.get(i) > blockedAt)
                     .mapToDouble(i -> times.get(i) - times.get(i - 1))
                     .max()
                     .orElse(NO_CONNECTION);
             return recovered ? Math.max(0, longestGap - 1.0 / rate) : NO_CONNECTION;
-        }
-
-        private List<Double> replyTimes() {
-            return REPLY_TIME
-                    .matcher(TestFileUtils.read(log, 0))
-                    .results()
-                    .map(reply -> Double.parseDouble(reply.group(1)))
-                    .toList();
         }
     }
 
@@ -151,11 +142,32 @@ final class PathScenarios {
             var unused = peer.machine().awaitPing(target);
             for (int trial = 0; trial < TRIALS; trial++) {
                 peer.host().powerOff();
-                Duration elapsed =
-                        Durations.measure(peer::relaunch).plus(peer.machine().awaitPing(target));
-                results.accept(ConnectivityMetric.RESTART, elapsed.toMillis() / 1e3);
+                results.accept(ConnectivityMetric.RESTART, relaunchSeconds(peer, target));
             }
         }
+    }
+
+    /** Uses one process for all pings, because starting one for each attempt would take a CPU away from the agent. */
+    private static double relaunchSeconds(NodeDriver peer, Address target) {
+        Path log = Path.of(peer.host().newTempPath());
+        Process ping =
+                peer.host().spawn(Map.of(), log, ExternalCommandRunner.args("fping", "-lD", "-p20", "-t2000", target));
+        double launchedAt = System.currentTimeMillis() / 1e3;
+        peer.relaunch();
+        Await.until("a ping reply from " + target + " to " + peer, () -> {
+            Await.sleep(POLL_INTERVAL);
+            return !replyTimes(log).isEmpty();
+        });
+        ping.destroy();
+        return replyTimes(log).get(0) - launchedAt;
+    }
+
+    private static List<Double> replyTimes(Path log) {
+        return REPLY_TIME
+                .matcher(TestFileUtils.read(log, 0))
+                .results()
+                .map(reply -> Double.parseDouble(reply.group(1)))
+                .toList();
     }
 
     private static double pingSeconds(NodeDriver from, NodeDriver to, int timeoutSeconds) {
