@@ -1,6 +1,7 @@
 package io.wgfabric.protocol.internal.udp;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -8,7 +9,7 @@ import io.netty.channel.ChannelException;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOption;
-import io.netty.channel.FixedRecvByteBufAllocator;
+import io.netty.channel.DefaultMaxMessagesRecvByteBufAllocator;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.epoll.EpollChannelOption;
 import io.netty.channel.epoll.EpollDatagramChannel;
@@ -19,6 +20,7 @@ import io.netty.channel.socket.nio.NioDatagramChannel;
 import io.netty.channel.unix.IntegerUnixChannelOption;
 import io.netty.channel.unix.SegmentedDatagramPacket;
 import io.netty.channel.unix.UnixChannelOption;
+import io.netty.util.concurrent.FastThreadLocal;
 import io.wgfabric.api.net.Address;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -146,8 +148,7 @@ public final class UdpSocket implements AutoCloseable {
         channel.config().setAllocator(ALLOCATOR);
         channel.config().setOption(ChannelOption.SO_RCVBUF, KERNEL_BUFFER_BYTES);
         channel.config().setOption(ChannelOption.SO_SNDBUF, KERNEL_BUFFER_BYTES);
-        channel.config()
-                .setRecvByteBufAllocator(new FixedRecvByteBufAllocator(1 << 16).maxMessagesPerRead(READS_PER_TURN));
+        channel.config().setRecvByteBufAllocator(new SharedReceiveBuffer());
         if (sharePort) {
             channel.config().setOption(reusePort(loop), true);
         }
@@ -327,6 +328,45 @@ public final class UdpSocket implements AutoCloseable {
     public void close() {
         flush();
         var unused = channel.close();
+    }
+
+    /**
+     * Lets all sockets of a loop read into one buffer, which is possible because a {@link Receiver} keeps no datagram. Every
+     * read needs room for a whole batch, and allocating that much costs more than reading a single datagram.
+     */
+    private static final class SharedReceiveBuffer extends DefaultMaxMessagesRecvByteBufAllocator {
+        private static final int BYTES = 1 << 16;
+
+        private static final FastThreadLocal<ByteBuf> BUFFER = new FastThreadLocal<>() {
+            @Override
+            protected ByteBuf initialValue() {
+                return ALLOCATOR.ioBuffer(BYTES);
+            }
+
+            @Override
+            protected void onRemoval(ByteBuf buffer) {
+                buffer.release();
+            }
+        };
+
+        SharedReceiveBuffer() {
+            super(READS_PER_TURN);
+        }
+
+        @Override
+        public ExtendedHandle newHandle() {
+            return new MaxMessageHandle() {
+                @Override
+                public int guess() {
+                    return BYTES;
+                }
+
+                @Override
+                public ByteBuf allocate(ByteBufAllocator allocator) {
+                    return BUFFER.get().clear().retain();
+                }
+            };
+        }
     }
 
     private final class Reader extends SimpleChannelInboundHandler<DatagramPacket> {
