@@ -1,9 +1,11 @@
 package io.wgfabric.agent.internal;
 
-import io.wgfabric.agent.internal.paths.PathCoordinator;
+import io.wgfabric.agent.internal.paths.ConnectionWarmUp;
 import io.wgfabric.protocol.internal.codec.Json;
+import io.wgfabric.protocol.internal.crypto.SignatureProviderSelector;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.NetmapDelta;
+import io.wgfabric.protocol.internal.storage.IdentityStore;
 import io.wgfabric.protocol.internal.udp.UdpEventLoop;
 import io.wgfabric.protocol.internal.wire.JoinRequest;
 import io.wgfabric.protocol.internal.wire.JoinResponse;
@@ -27,8 +29,8 @@ public final class StartupClassPreloader extends Thread {
 
     @Override
     public void run() {
-        // Creating the first logger makes the JVM open every JAR.
-        System.getLogger(StartupClassPreloader.class.getName()).isLoggable(System.Logger.Level.INFO);
+        // The main thread sets up logging meanwhile, which opens every JAR. It then needs the libraries in this order.
+        Json.warmUp(IdentityStore.Identity.class);
         try {
             KeyFactory.getInstance("EC");
             Ed25519.precompute();
@@ -43,8 +45,9 @@ public final class StartupClassPreloader extends Thread {
             Json.warmUp(Netmap.class);
             Json.warmUp(NetmapDelta.class);
             CertificateFactory.getInstance("X.509");
+            var unusedContext = SignatureProviderSelector.joseContext();
             UdpEventLoop.warmUp();
-            PathCoordinator.warmUp();
+            var unusedPhase = ConnectionWarmUp.run();
         } catch (GeneralSecurityException e) {
             // Ignored: the code that needs the algorithm reports the error.
         }

@@ -59,6 +59,7 @@ final class UapiSocket {
                 await(selector, deadline);
             }
             ByteBuffer out = ByteBuffer.wrap(request);
+            channel.write(out);
             while (out.hasRemaining()) {
                 await(selector, deadline);
                 channel.write(out);

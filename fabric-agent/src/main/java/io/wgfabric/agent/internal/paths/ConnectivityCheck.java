@@ -2,6 +2,7 @@ package io.wgfabric.agent.internal.paths;
 
 import io.netty.buffer.Unpooled;
 import io.wgfabric.agent.internal.paths.ReplayGuard.Sequence;
+import io.wgfabric.agent.internal.wireguard.WireGuardMessageType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.PublicKey;

@@ -3,6 +3,7 @@ package io.wgfabric.agent.internal.paths;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +27,14 @@ final class HandshakeArbiter {
     /** How long copies of a delivered initiation are withheld. A later one covers for a WireGuard that was not ready. */
     private static final long DUPLICATE_MILLIS = 900;
 
+    /**
+     * The additional time for a response while either end is starved of CPU. Giving up on a response that is only late lets the
+     * initiations cross. The priority must still end within the lifetime, so that the peer gets a turn.
+     */
+    private static final long OVERLOAD_GRACE_MILLIS = 2_500;
+
     private final boolean hasPriority;
+    private final BooleanSupplier isOverloaded;
 
     private @Nullable Bytes own;
     private long startedAt = PathState.NEVER;
@@ -35,7 +43,8 @@ final class HandshakeArbiter {
     private @Nullable Bytes delivered;
     private long deliveredAt = PathState.NEVER;
 
-    HandshakeArbiter(NodeId self, NodeId peer) {
+    HandshakeArbiter(NodeId self, NodeId peer, BooleanSupplier isOverloaded) {
+        this.isOverloaded = isOverloaded;
         hasPriority = self.compareTo(peer) < 0;
     }
 
@@ -53,7 +62,7 @@ final class HandshakeArbiter {
 
     /** Returns the initiation to send to the peer now, or null. */
     @Nullable Bytes outgoing(long now) {
-        return now - startedAt < LIFETIME_MILLIS && now - deliveredAt >= RESPONSE_MILLIS ? own : null;
+        return now - startedAt < LIFETIME_MILLIS && now - deliveredAt >= extend(RESPONSE_MILLIS) ? own : null;
     }
 
     /** Records that the peer's agent has received an initiation. */
@@ -65,8 +74,8 @@ final class HandshakeArbiter {
 
     /** Returns whether to deliver the peer's initiation to WireGuard. */
     boolean accept(Bytes initiation, long now) {
-        boolean ownUnderWay =
-                outgoing(now) != null && (acknowledgedAt == PathState.NEVER || now - acknowledgedAt < PRIORITY_MILLIS);
+        boolean ownUnderWay = outgoing(now) != null
+                && (acknowledgedAt == PathState.NEVER || now - acknowledgedAt < extend(PRIORITY_MILLIS));
         boolean duplicate = Objects.equals(initiation, delivered) && now - deliveredAt < DUPLICATE_MILLIS;
         if (duplicate || (hasPriority && ownUnderWay)) {
             return false;
@@ -74,5 +83,9 @@ final class HandshakeArbiter {
         delivered = initiation;
         deliveredAt = now;
         return true;
+    }
+
+    private long extend(long millis) {
+        return isOverloaded.getAsBoolean() ? millis + OVERLOAD_GRACE_MILLIS : millis;
     }
 }

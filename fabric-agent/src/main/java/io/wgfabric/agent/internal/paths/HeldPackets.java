@@ -3,6 +3,7 @@ package io.wgfabric.agent.internal.paths;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
+import io.wgfabric.agent.internal.wireguard.WireGuardMessageType;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Semaphore;

@@ -4,14 +4,12 @@ import io.wgfabric.agent.internal.firewall.FirstPacketQueue;
 import io.wgfabric.agent.internal.firewall.SharedPorts;
 import io.wgfabric.agent.internal.host.HostNetwork;
 import io.wgfabric.agent.internal.paths.PeerConnectionManager.Urgency;
-import io.wgfabric.agent.internal.paths.ReplayGuard.Sequence;
 import io.wgfabric.agent.internal.relay.RelayAddress;
 import io.wgfabric.agent.internal.relay.RelayStatus;
 import io.wgfabric.agent.internal.system.ReconcileScheduler;
 import io.wgfabric.agent.internal.underlay.MtuCalculator;
 import io.wgfabric.agent.internal.wireguard.WireGuardBackend;
 import io.wgfabric.agent.internal.wireguard.WireGuardChange;
-import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
@@ -19,7 +17,6 @@ import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
-import io.wgfabric.protocol.internal.relay.CheckEnvelope;
 import io.wgfabric.protocol.internal.relay.StunMessage;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
 import java.io.IOException;
@@ -103,18 +100,6 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
         sessions = new SessionHistory(latest.sessions());
         hubs = new HubMonitor(host::ping, () -> fullPass.run());
         host.packetQueue().ifPresentOrElse(queue -> queue.onQueued(this::onQueuedPacket), lazyPeers::markUnsupported);
-    }
-
-    /** Signs and verifies one check in advance, so that the first packet to a peer does not wait for that code to load. */
-    public static void warmUp() {
-        NodeId node = NodeId.of(0);
-        Bytes key = StunMessage.newTransaction();
-        var check = new ConnectivityCheck(
-                StunMessage.REQUEST, key, Sequence.NONE, Sequence.NONE, ConnectivityCheck.Purpose.ROUTINE, null, false);
-        var unused = CheckEnvelope.unwrap(CheckEnvelope.wrap(check.encode(node, node, key), 0))
-                .filter(message ->
-                        ConnectivityCheck.claimedSender(message, node).isPresent())
-                .flatMap(message -> ConnectivityCheck.verify(message, key));
     }
 
     /** Sets the action that requests a full reconcile pass. */

@@ -43,9 +43,9 @@ final class PathQualityMonitor {
         return roundTrips.hasAnswered(path);
     }
 
-    /** Returns when the next probe or comparison is due. */
-    long dueAt(boolean samplesTraffic) {
-        return Math.min(probeDueAt(samplesTraffic), canImprove() ? comparisonDueAt : Long.MAX_VALUE);
+    /** Returns when the other paths should be measured next. */
+    long comparisonDueAt() {
+        return canImprove() ? comparisonDueAt : Long.MAX_VALUE;
     }
 
     /** A search is skipped if no sample since the previous one had enough traffic for a large packet. */
@@ -64,7 +64,7 @@ final class PathQualityMonitor {
 
     /** Returns whether to measure the other paths now, and if so, assumes that this is done. */
     boolean tryStartComparison(long now) {
-        if (!canImprove() || now < comparisonDueAt) {
+        if (now < comparisonDueAt()) {
             return false;
         }
         comparisonDueAt = now + RoundTripComparator.INTERVAL_MILLIS;

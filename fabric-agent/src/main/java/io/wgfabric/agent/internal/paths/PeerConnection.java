@@ -6,6 +6,7 @@ import io.netty.buffer.Unpooled;
 import io.wgfabric.agent.internal.paths.ConnectivityCheck.Purpose;
 import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
 import io.wgfabric.agent.internal.wireguard.PeerTraffic;
+import io.wgfabric.agent.internal.wireguard.WireGuardMessageType;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Endpoint;
@@ -156,7 +157,7 @@ final class PeerConnection {
         this.config = config;
         this.environment = environment;
         held = new HeldPackets(holdBudget, environment::sendToPeer);
-        handshakes = new HandshakeArbiter(self, peer);
+        handshakes = new HandshakeArbiter(self, peer, this::isOverloaded);
     }
 
     PathState state() {
@@ -261,13 +262,20 @@ final class PeerConnection {
             updateMtu(prober -> prober.nextRound(environment.interfaceMtu(), timeout, now)
                     .forEach(size -> sendCheck(selected, Purpose.TRIGGERED, size, /* mayRepeat= */ true)));
         }
-        if (quality.tryStartComparison(now) && !isOverloaded()) {
+        if (mayHaveOtherPaths() && quality.tryStartComparison(now) && !isOverloaded()) {
             Set<NetworkPath> paths = new LinkedHashSet<>(List.of(selected));
             paths.addAll(selected instanceof NetworkPath.Direct ? directPaths() : relayedPaths());
             if (paths.size() > 1) {
                 paths.forEach(this::measure);
             }
         }
+    }
+
+    /** Returns false if the selected path leads to the peer's only known endpoint, so that there is nothing to compare. */
+    private boolean mayHaveOtherPaths() {
+        return !(state.path() instanceof NetworkPath.Direct selected)
+                || !config.candidates().equals(List.of(selected.endpoint()))
+                || (learned != null && !learned.equals(selected.endpoint()));
     }
 
     private void measure(NetworkPath path) {
@@ -284,8 +292,13 @@ final class PeerConnection {
 
     /** Must also be called when {@link Environment#samplesTraffic} has changed. */
     void scheduleTimer() {
-        long dueAt = Math.min(
-                checkDueAt(), state.isConnected() ? quality.dueAt(environment.samplesTraffic()) : Long.MAX_VALUE);
+        long dueAt = checkDueAt();
+        if (state.isConnected()) {
+            dueAt = Math.min(dueAt, quality.probeDueAt(environment.samplesTraffic()));
+            if (quality.comparisonDueAt() < dueAt && mayHaveOtherPaths()) {
+                dueAt = quality.comparisonDueAt();
+            }
+        }
         if (state.phase() != PathPhase.IDLE && dueAt < timerDueAt) {
             timerDueAt = dueAt;
             environment.schedule(Math.max(0, dueAt - environment.nowMillis()));

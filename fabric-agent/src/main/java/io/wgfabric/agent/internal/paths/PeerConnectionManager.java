@@ -8,6 +8,7 @@ import io.wgfabric.agent.internal.relay.RelayClient;
 import io.wgfabric.agent.internal.relay.RelayStatus;
 import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
 import io.wgfabric.agent.internal.wireguard.PeerTraffic;
+import io.wgfabric.agent.internal.wireguard.WireGuardMessageType;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
@@ -43,7 +44,6 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -465,8 +465,10 @@ public final class PeerConnectionManager implements AutoCloseable {
         }
         StunMessage check = CheckEnvelope.unwrap(datagram).orElse(null);
         if (check != null) {
-            ConnectivityCheck.claimedSender(check, self)
-                    .ifPresent(node -> dispatch(id, node, check, peer -> peer.onDirectMessage(check, socket, sender)));
+            NodeId node = ConnectivityCheck.claimedSender(check, self).orElse(null);
+            if (node != null) {
+                dispatch(id, node, check, peer -> peer.onDirectMessage(check, socket, sender));
+            }
         } else if (WireGuardMessageType.of(datagram) != WireGuardMessageType.NONE) {
             Optional.ofNullable(drained.get(Endpoint.of(sender)))
                     .ifPresent(peer -> peer.connection.onRelayedPacket(datagram));
@@ -477,14 +479,18 @@ public final class PeerConnectionManager implements AutoCloseable {
 
     /** Passes a check to its sender's connection, if necessary after that has been created. */
     private void dispatch(InterfaceSlot id, NodeId sender, StunMessage check, Consumer<Peer> handler) {
-        Supplier<Optional<Peer>> connection =
-                () -> Optional.ofNullable(slot(id).peers().get(RelayFrame.bits(sender)))
-                        .filter(peer -> peer.isCommitted);
-        connection.get().ifPresentOrElse(handler, () -> {
-            if (id == InterfaceSlot.MAIN && listener.onUnknownSender(sender, check)) {
-                heldChecks.add(sender, () -> connection.get().ifPresent(handler), UdpEventLoop.nowMillis());
-            }
-        });
+        if (!tryDispatch(id, sender, handler) && id == InterfaceSlot.MAIN && listener.onUnknownSender(sender, check)) {
+            heldChecks.add(sender, () -> tryDispatch(id, sender, handler), UdpEventLoop.nowMillis());
+        }
+    }
+
+    private boolean tryDispatch(InterfaceSlot id, NodeId sender, Consumer<Peer> handler) {
+        Peer peer = slot(id).peers().get(RelayFrame.bits(sender));
+        if (peer == null || !peer.isCommitted) {
+            return false;
+        }
+        handler.accept(peer);
+        return true;
     }
 
     private final class RelayListener implements RelayClient.Listener {

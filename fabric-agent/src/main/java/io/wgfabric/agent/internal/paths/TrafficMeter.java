@@ -2,6 +2,7 @@ package io.wgfabric.agent.internal.paths;
 
 import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
 import io.wgfabric.agent.internal.wireguard.PeerTraffic;
+import io.wgfabric.agent.internal.wireguard.WireGuardMessageType;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 

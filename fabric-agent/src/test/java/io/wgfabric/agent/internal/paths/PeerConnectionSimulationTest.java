@@ -66,6 +66,28 @@ class PeerConnectionSimulationTest {
         }
     }
 
+    /** A collision would delay both packets until WireGuard repeats its initiation after 5 s. */
+    @Test
+    void simultaneousFirstPacketsDoNotCollideOnStarvedHosts() {
+        for (int seed = 0; seed < SEEDS; seed++) {
+            SimulatedTunnel tunnel = tunnel(Network.OPEN, seed);
+            tunnel.a.overloaded = true;
+            tunnel.b.overloaded = true;
+            tunnel.maxReadDelay = 1_500;
+            tunnel.a.send();
+            tunnel.b.send();
+            tunnel.run(4_900);
+
+            assertEquals(Set.of(1), tunnel.a.received.keySet(), "seed " + seed);
+            assertEquals(Set.of(1), tunnel.b.received.keySet(), "seed " + seed);
+        }
+    }
+
+    @Test
+    void warmUpCompletesAConnection() {
+        assertEquals(PathPhase.DIRECT, ConnectionWarmUp.run());
+    }
+
     @ParameterizedTest
     @EnumSource
     void pairFallsSilentAndWakesAgain(Network network) {

@@ -51,6 +51,9 @@ final class SimulatedTunnel {
     long relayDelay = 30;
     boolean relayWorks = true;
 
+    /** The longest time that an agent takes to read a packet from its WireGuard. */
+    int maxReadDelay = 3;
+
     /** The age that WireGuard reports for its sessions. */
     Duration sessionAge = Duration.ZERO;
 
@@ -180,7 +183,7 @@ final class SimulatedTunnel {
 
         /** The agent reads its socket late, but in order. */
         private void toAgent(Runnable action) {
-            agentBusyUntil = Math.max(agentBusyUntil, now + random.nextInt(4));
+            agentBusyUntil = Math.max(agentBusyUntil, now + random.nextInt(maxReadDelay + 1));
             after(agentBusyUntil - now, action);
         }
 

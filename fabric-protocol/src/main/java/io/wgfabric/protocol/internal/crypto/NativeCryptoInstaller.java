@@ -1,6 +1,5 @@
 package io.wgfabric.protocol.internal.crypto;
 
-import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.security.Provider;
 import java.security.Security;
@@ -11,7 +10,7 @@ import java.security.Security;
  * provider is optional, so other platforms work without it. Thread-safe.
  */
 public final class NativeCryptoInstaller {
-    private static final Logger LOGGER = System.getLogger(NativeCryptoInstaller.class.getName());
+
     private static final String PROVIDER = "com.amazon.corretto.crypto.provider.AmazonCorrettoCryptoProvider";
 
     private static volatile boolean allowedOnDemand;
@@ -47,7 +46,9 @@ public final class NativeCryptoInstaller {
                 return true;
             }
         } catch (ReflectiveOperationException | RuntimeException | Error e) {
-            LOGGER.log(Level.DEBUG, "Falling back to the JDK crypto provider: {0}", e.toString());
+            // Not a constant: the agent uses this class at its very start, and the first logger opens every JAR.
+            System.getLogger(NativeCryptoInstaller.class.getName())
+                    .log(Level.DEBUG, "Falling back to the JDK crypto provider: {0}", e.toString());
         } finally {
             allowedOnDemand = false;
         }

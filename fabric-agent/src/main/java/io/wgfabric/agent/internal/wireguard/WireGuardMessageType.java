@@ -1,9 +1,9 @@
-package io.wgfabric.agent.internal.paths;
+package io.wgfabric.agent.internal.wireguard;
 
 import io.netty.buffer.ByteBuf;
 
 /** The type of a WireGuard message (WireGuard paper, section 5.4). */
-enum WireGuardMessageType {
+public enum WireGuardMessageType {
     INITIATION,
     RESPONSE,
     COOKIE_REPLY,
@@ -12,12 +12,12 @@ enum WireGuardMessageType {
     NONE;
 
     /** The size of a data message without content. */
-    static final int KEEPALIVE_BYTES = 32;
+    public static final int KEEPALIVE_BYTES = 32;
 
-    private static final int INITIATION_BYTES = 148;
+    public static final int INITIATION_BYTES = 148;
 
     /** Classifies the readable bytes by their first four, a little-endian integer. */
-    static WireGuardMessageType of(ByteBuf message) {
+    public static WireGuardMessageType of(ByteBuf message) {
         if (message.readableBytes() < KEEPALIVE_BYTES) {
             return NONE;
         }
