@@ -29,15 +29,20 @@ public final class UdpEventLoop implements Executor, AutoCloseable {
 
     private static final long CLOSE_TIMEOUT_SECONDS = 2;
 
-    private final boolean isNative = Epoll.isAvailable();
+    private final boolean isNative;
     private final EventLoopGroup group;
     private final EventLoop loop;
 
     /** When the scheduling delay was last sampled. Confined to the loop. */
     private long sampledAt = nowMillis();
 
-    @SuppressWarnings("deprecation") // Netty 4.1, which an application may choose, has only these groups.
     public UdpEventLoop(String threadName) {
+        this(threadName, Epoll.isAvailable());
+    }
+
+    @SuppressWarnings("deprecation") // Netty 4.1, which an application may choose, has only these groups.
+    UdpEventLoop(String threadName, boolean isNative) {
+        this.isNative = isNative;
         var threads = new DefaultThreadFactory(threadName, true, Thread.NORM_PRIORITY);
         group = isNative ? new EpollEventLoopGroup(1, threads) : new NioEventLoopGroup(1, threads);
         loop = group.next();

@@ -10,6 +10,7 @@ import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.DefaultMaxMessagesRecvByteBufAllocator;
+import io.netty.channel.FixedRecvByteBufAllocator;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.epoll.EpollChannelOption;
 import io.netty.channel.epoll.EpollDatagramChannel;
@@ -54,6 +55,9 @@ public final class UdpSocket implements AutoCloseable {
      */
     private static final PooledByteBufAllocator ALLOCATOR =
             new PooledByteBufAllocator(true, 0, 1, 8192, 7, 0, 0, false);
+
+    /** The buffer for one read, which can return a whole batch. */
+    private static final int RECEIVE_BYTES = 1 << 16;
 
     /** The number of reads after which the other sockets of the loop get their turn. */
     private static final int READS_PER_TURN = 64;
@@ -148,7 +152,11 @@ public final class UdpSocket implements AutoCloseable {
         channel.config().setAllocator(ALLOCATOR);
         channel.config().setOption(ChannelOption.SO_RCVBUF, KERNEL_BUFFER_BYTES);
         channel.config().setOption(ChannelOption.SO_SNDBUF, KERNEL_BUFFER_BYTES);
-        channel.config().setRecvByteBufAllocator(new SharedReceiveBuffer());
+        channel.config()
+                .setRecvByteBufAllocator(
+                        loop.isNative()
+                                ? new SharedReceiveBuffer()
+                                : new FixedRecvByteBufAllocator(RECEIVE_BYTES).maxMessagesPerRead(READS_PER_TURN));
         if (sharePort) {
             channel.config().setOption(reusePort(loop), true);
         }
@@ -333,14 +341,15 @@ public final class UdpSocket implements AutoCloseable {
     /**
      * Lets all sockets of a loop read into one buffer, which is possible because a {@link Receiver} keeps no datagram. Every
      * read needs room for a whole batch, and allocating that much costs more than reading a single datagram.
+     *
+     * <p>Only for the native transport. The NIO transport reads several datagrams before it delivers the first.
      */
     private static final class SharedReceiveBuffer extends DefaultMaxMessagesRecvByteBufAllocator {
-        private static final int BYTES = 1 << 16;
 
         private static final FastThreadLocal<ByteBuf> BUFFER = new FastThreadLocal<>() {
             @Override
             protected ByteBuf initialValue() {
-                return ALLOCATOR.ioBuffer(BYTES);
+                return ALLOCATOR.ioBuffer(RECEIVE_BYTES);
             }
 
             @Override
@@ -358,7 +367,7 @@ public final class UdpSocket implements AutoCloseable {
             return new MaxMessageHandle() {
                 @Override
                 public int guess() {
-                    return BYTES;
+                    return RECEIVE_BYTES;
                 }
 
                 @Override

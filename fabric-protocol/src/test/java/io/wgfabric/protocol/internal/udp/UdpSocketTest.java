@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.netty.buffer.ByteBufUtil;
+import io.netty.channel.epoll.Epoll;
 import io.wgfabric.api.common.Bytes;
 import java.io.IOException;
 import java.net.DatagramSocket;
@@ -18,11 +19,19 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
 
+@ParameterizedClass
+@ValueSource(booleans = {true, false})
 class UdpSocketTest {
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
 
-    private final UdpEventLoop loop = new UdpEventLoop("test");
+    private final UdpEventLoop loop;
+
+    UdpSocketTest(boolean prefersNative) {
+        loop = new UdpEventLoop("test", prefersNative && Epoll.isAvailable());
+    }
 
     @AfterEach
     void close() {
