@@ -29,15 +29,22 @@ final class HandshakeArbiter {
 
     /**
      * The additional time for a response while either end is starved of CPU. Giving up on a response that is only late lets the
-     * initiations cross. The priority must still end within the lifetime, so that the peer gets a turn.
+     * initiations cross.
      */
     private static final long OVERLOAD_GRACE_MILLIS = 2_500;
+
+    /**
+     * How long a series of unanswered initiations gets that additional time. After that, one WireGuard may be ignoring the
+     * other's, as it does when a clock was set back, so both ends must get their turn.
+     */
+    private static final long MAX_GRACE_SERIES_MILLIS = 4 * LIFETIME_MILLIS;
 
     private final boolean hasPriority;
     private final BooleanSupplier isOverloaded;
 
     private @Nullable Bytes own;
     private long startedAt = PathState.NEVER;
+    private long seriesStartedAt = PathState.NEVER;
     private long acknowledgedAt = PathState.NEVER;
 
     private @Nullable Bytes delivered;
@@ -50,6 +57,9 @@ final class HandshakeArbiter {
 
     /** Records an initiation from the local WireGuard. */
     void start(Bytes initiation, long now) {
+        if (now - startedAt > 2 * LIFETIME_MILLIS) {
+            seriesStartedAt = now;
+        }
         own = initiation;
         startedAt = now;
         acknowledgedAt = PathState.NEVER;
@@ -86,6 +96,7 @@ final class HandshakeArbiter {
     }
 
     private long extend(long millis) {
-        return isOverloaded.getAsBoolean() ? millis + OVERLOAD_GRACE_MILLIS : millis;
+        boolean hasGrace = isOverloaded.getAsBoolean() && startedAt - seriesStartedAt < MAX_GRACE_SERIES_MILLIS;
+        return hasGrace ? millis + OVERLOAD_GRACE_MILLIS : millis;
     }
 }

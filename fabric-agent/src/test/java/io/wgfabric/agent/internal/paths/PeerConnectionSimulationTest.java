@@ -83,6 +83,20 @@ class PeerConnectionSimulationTest {
         }
     }
 
+    /** WireGuard ignores the initiations of a peer whose clock was set back, so only the other end's can succeed. */
+    @Test
+    void starvedEndStopsWithholdingInitiationsIfItsOwnStayUnanswered() {
+        var arbiter = new HandshakeArbiter(NodeId.of(1), NodeId.of(2), () -> true);
+        List<Boolean> delivered = new ArrayList<>();
+        for (long now = 0; now <= 20_000; now += 5_000) {
+            Bytes own = StunMessage.newTransaction();
+            arbiter.start(own, now);
+            arbiter.acknowledge(own, now);
+            delivered.add(arbiter.accept(StunMessage.newTransaction(), now + 1_500));
+        }
+        assertEquals(List.of(false, false, false, false, true), delivered);
+    }
+
     @Test
     void warmUpCompletesAConnection() {
         assertEquals(PathPhase.DIRECT, ConnectionWarmUp.run());
