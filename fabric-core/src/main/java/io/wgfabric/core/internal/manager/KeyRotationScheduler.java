@@ -45,7 +45,7 @@ final class KeyRotationScheduler {
                 .orElse(null);
         int generation = activePskGeneration(view);
         attempts.keySet().removeIf(id -> view.node(id).isEmpty());
-        // Use a single pass: there may be thousands of nodes, and this runs five times per second.
+        // Use a single pass: there may be thousands of nodes, and this runs at least once a second.
         List<Node> candidates = new ArrayList<>();
         int active = 0;
         for (Node node : view.nodes()) {

@@ -1,12 +1,15 @@
 package io.wgfabric.core.internal.manager;
 
+import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.core.internal.command.Fabric;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
+import io.wgfabric.protocol.internal.Timing;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 
 /**
@@ -25,6 +28,9 @@ public final class LeaderControlLoop {
     /** The time limit for one phase of a node's key rotation. It keeps a stuck node from blocking other nodes. */
     public static final Duration PHASE_TIMEOUT = Duration.ofMinutes(4);
 
+    /** The shortest time between two scans of all nodes in a large cluster, where a scan is most of the cost of a tick. */
+    private static final Duration LARGE_SCAN_INTERVAL = Duration.ofSeconds(1);
+
     private final Fabric fabric;
     private final ReplicatedLog log;
     private final RaftVoterController voters;
@@ -34,11 +40,19 @@ public final class LeaderControlLoop {
     private final RouteFailoverController failover;
     private final ServiceReplicaController replicas;
     private final NodeExpiryController expiry;
+    private final NodePresenceTracker presence;
+
+    private Instant nextScanAt = Instant.MIN;
+
+    // The last result of needsFastTicks, and the state to which it applies.
+    private boolean needsFastTicks;
+    private StateVersion examinedVersion = StateVersion.NONE;
 
     /** Creates the control loop. The presence tracker's clock measures elapsed time; {@code clock} dates commands. */
     public LeaderControlLoop(Fabric fabric, ReplicatedLog log, NodePresenceTracker presence, InstantSource clock) {
         this.fabric = fabric;
         this.log = log;
+        this.presence = presence;
         CommandSubmitter submitter = new CommandSubmitter(fabric, clock);
         this.voters = new RaftVoterController(log);
         this.featureLevel = new FeatureLevelUpgradeController(submitter);
@@ -50,14 +64,19 @@ public final class LeaderControlLoop {
     }
 
     /**
-     * Returns whether nodes need to send heartbeats more often. True during a key rotation, and whenever the cluster
-     * has a subnet router or gateway that could fail over.
+     * Returns whether managers must tick and share heartbeats every {@link #TICK_INTERVAL} although the state does not change.
+     * True during a key rotation, and whenever the cluster has a subnet router or gateway that could fail over.
      */
-    public static boolean needsFastHeartbeats(FabricStateView view) {
-        return view.nodes().stream()
-                .anyMatch(node -> node.rotation() != null
-                        || node.isGateway()
-                        || !node.routing().approved().isEmpty());
+    public boolean needsFastTicks() {
+        FabricStateView view = fabric.view();
+        if (!view.stateVersion().equals(examinedVersion)) {
+            examinedVersion = view.stateVersion();
+            needsFastTicks = view.nodes().stream()
+                    .anyMatch(node -> node.rotation() != null
+                            || node.isGateway()
+                            || !node.routing().approved().isEmpty());
+        }
+        return needsFastTicks;
     }
 
     /** Runs each controller once if this manager is the Raft leader. Never blocks on the network. */
@@ -73,15 +92,24 @@ public final class LeaderControlLoop {
         voters.reconcile(view, status);
         featureLevel.reconcile(view);
         signingKeys.reconcile(view);
-        keyRotations.startDue(view);
         failover.reconcile(view);
         replicas.reconcile(view);
-        for (Node node : view.nodes()) {
-            keyRotations.advance(view, node);
-            expiry.reconcile(view, node);
+        if (view.nodes().size() < Timing.LARGE_CLUSTER || !presence.now().isBefore(nextScanAt)) {
+            scanNodes(view);
+        } else {
+            keyRotations.advanceKnown(view);
         }
         expiry.expireTags(view);
         expiry.prune(view);
         keyRotations.prune(view);
+    }
+
+    private void scanNodes(FabricStateView view) {
+        nextScanAt = presence.now().plus(LARGE_SCAN_INTERVAL);
+        keyRotations.startDue(view);
+        for (Node node : view.nodes()) {
+            keyRotations.advance(view, node);
+            expiry.reconcile(view, node);
+        }
     }
 }

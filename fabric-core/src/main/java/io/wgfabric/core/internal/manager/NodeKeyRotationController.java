@@ -72,6 +72,13 @@ final class NodeKeyRotationController {
         }
     }
 
+    /** Advances the rotations that {@link #advance} has already seen, which needs no scan of all nodes. */
+    void advanceKnown(FabricStateView view) {
+        for (NodeId id : List.copyOf(phases.keySet())) {
+            view.node(id).ifPresent(node -> advance(view, node));
+        }
+    }
+
     void advance(FabricStateView view, Node node) {
         KeyRotation rotation = node.rotation();
         if (rotation == null) {

@@ -127,6 +127,10 @@ public final class NodePresenceTracker {
     private final Map<NodeId, LastHeartbeat> pendingGossip = new ConcurrentHashMap<>();
     private final Map<NodeId, TimedTunnelReports> pendingPairGossip = new ConcurrentHashMap<>();
     private final Map<NodeId, DeviceSession> deviceSessions = new ConcurrentHashMap<>();
+
+    /** The entries of {@link #heartbeats} with {@link KeepaliveMode#IDLE}. A large cluster has few, as its nodes are sparse. */
+    private final Map<NodeId, LastHeartbeat> idleHeartbeats = new ConcurrentHashMap<>();
+
     private final TunnelStatusTable pairs;
 
     private final Map<NodeId, Instant> missingSince = new ConcurrentHashMap<>();
@@ -185,8 +189,8 @@ public final class NodePresenceTracker {
         Instant at = clock.instant().minus(age);
         LastHeartbeat renewed = heartbeats.computeIfPresent(
                 node,
-                (id, last) -> LastHeartbeat.merged(
-                        last, new LastHeartbeat(at, at, null, last.remoteAddress(), last.heartbeatAsOf(at)), timing));
+                (id, last) -> mergeAndIndex(
+                        id, last, new LastHeartbeat(at, at, null, last.remoteAddress(), last.heartbeatAsOf(at))));
         if (renewed != null) {
             pendingGossip.put(node, renewed);
         }
@@ -229,7 +233,18 @@ public final class NodePresenceTracker {
                         report.device(), new DeviceSession(node, latest.at(), report), DeviceSession::newer);
             }
         }
-        return Objects.requireNonNull(heartbeats.merge(node, latest, (a, b) -> LastHeartbeat.merged(a, b, timing)));
+        return Objects.requireNonNull(heartbeats.compute(node, (id, last) -> mergeAndIndex(id, last, latest)));
+    }
+
+    /** Must run while the node's entry in {@link #heartbeats} is being computed, so that the index gets the same value. */
+    private LastHeartbeat mergeAndIndex(NodeId node, @Nullable LastHeartbeat last, LastHeartbeat latest) {
+        LastHeartbeat merged = last == null ? latest : LastHeartbeat.merged(last, latest, timing);
+        if (merged.heartbeat().keepaliveMode() == KeepaliveMode.IDLE) {
+            idleHeartbeats.put(node, merged);
+        } else {
+            idleHeartbeats.remove(node);
+        }
+        return merged;
     }
 
     public Optional<DeviceSession> deviceSession(NodeId device) {
@@ -410,7 +425,7 @@ public final class NodePresenceTracker {
                 .filter(isMember.negate())
                 .collect(Collectors.toSet());
         if (!departed.isEmpty()) {
-            Stream.of(heartbeats, pendingGossip, missingSince, pendingPairGossip, deviceSessions)
+            Stream.of(heartbeats, idleHeartbeats, pendingGossip, missingSince, pendingPairGossip, deviceSessions)
                     .forEach(table -> table.keySet().removeAll(departed));
             pairs.removeAll(departed);
         }
@@ -458,10 +473,8 @@ public final class NodePresenceTracker {
         Instant from = Collections.max(List.of(now.minus(timing.offlineAfter()), startedAt));
         Instant until = now.minus(timing.suspectAfter());
         List<NodeId> suspects = new ArrayList<>();
-        heartbeats.forEach((node, last) -> {
-            if (last.at().isAfter(from)
-                    && !last.at().isAfter(until)
-                    && last.heartbeat().keepaliveMode() == KeepaliveMode.IDLE) {
+        idleHeartbeats.forEach((node, last) -> {
+            if (last.at().isAfter(from) && !last.at().isAfter(until)) {
                 suspects.add(node);
             }
         });

@@ -17,6 +17,7 @@ import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.state.KeyRotation;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.RemovedNode;
+import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.command.Command;
@@ -335,6 +336,26 @@ class NodeExpiryAndRotationTest {
                 phase(),
                 "rotation must wait, because an offline node's tunnels may still carry traffic");
         advance(Duration.ofSeconds(2));
+        assertEquals(KeyRotation.Phase.REKEY_MAIN, phase());
+    }
+
+    @Test
+    void rotationInLargeClusterAdvancesBetweenScans() {
+        submit(new Command.AddPool(Prefix.parse("10.1.0.0/16")));
+        join(Timing.LARGE_CLUSTER);
+        assertFalse(controller.needsFastTicks());
+        submit(new Command.RotateNodeKey(NODE));
+        submit(
+                new Actor(Actor.Kind.PEER, NODE.text(), "192.0.2.1"),
+                new InternalCommand.PublishKey(NODE, InterfaceSlot.SPARE, TestStateMachine.key(9)));
+        assertTrue(controller.needsFastTicks());
+        reportConverged(List.of(), fabric.view().nodes().stream().map(Node::id).toArray(NodeId[]::new));
+        advance(Duration.ofSeconds(1));
+        assertEquals(KeyRotation.Phase.MOVE_OUT, phase());
+
+        now = now.plus(LeaderControlLoop.DRAIN_DELAY);
+        controller.tick();
+
         assertEquals(KeyRotation.Phase.REKEY_MAIN, phase());
     }
 

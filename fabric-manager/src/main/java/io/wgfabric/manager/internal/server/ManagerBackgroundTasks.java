@@ -194,8 +194,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
                 if (changes.drainPermits() > 0) {
                     lastChangeNanos = System.nanoTime();
                 }
-                if (System.nanoTime() - lastChangeNanos < ACTIVE_PERIOD.toNanos()
-                        || LeaderControlLoop.needsFastHeartbeats(fabric.view())) {
+                if (System.nanoTime() - lastChangeNanos < ACTIVE_PERIOD.toNanos() || controller.needsFastTicks()) {
                     Thread.sleep(LeaderControlLoop.TICK_INTERVAL.toMillis());
                 } else if (changes.tryAcquire(IDLE_TICK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
                     lastChangeNanos = System.nanoTime();

@@ -25,6 +25,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -70,6 +72,9 @@ public final class NetmapFactory {
 
     /** Sorted by node ID. */
     private final List<NodeEntry> entries = new ArrayList<>();
+
+    /** Lets the cost of finding a node's peers follow their number, instead of the size of the cluster. */
+    private final Map<Scope, SortedMap<NodeId, Member>> membersByScope = new HashMap<>();
 
     /** The last version that changed anything that the nodes of a scope know of the others. */
     private final Map<Scope, StateVersion> changedAt = new HashMap<>();
@@ -158,6 +163,7 @@ public final class NetmapFactory {
         if (changed.isEmpty()) {
             return;
         }
+        changed.forEach(this::updateScopeIndex);
         // The routes of a router can concern even the nodes from which it is hidden.
         boolean hasRouter = changed.stream().anyMatch(entry -> entry.node().isRouter());
         Scope sources = hasRouter
@@ -174,6 +180,21 @@ public final class NetmapFactory {
         if (changedAt.size() > 2 * entries.size()) {
             changedAt.keySet().retainAll(entries.stream().map(NodeEntry::scope).collect(Collectors.toSet()));
             peersByScope.keySet().retainAll(changedAt.keySet());
+        }
+    }
+
+    /** Adds a current entry to the index, or removes a former one. A node's former entry must come first. */
+    @SuppressWarnings("ReferenceEquality")
+    private void updateScopeIndex(NodeEntry entry) {
+        NodeId id = entry.node().id();
+        SortedMap<NodeId, Member> members = membersByScope.computeIfAbsent(entry.scope(), scope -> new TreeMap<>());
+        if (entriesById.get(id) == entry) {
+            members.put(id, entry.member());
+        } else {
+            members.remove(id);
+        }
+        if (members.isEmpty()) {
+            membersByScope.remove(entry.scope());
         }
     }
 
@@ -247,11 +268,13 @@ public final class NetmapFactory {
         }
         List<Member> visible = new ArrayList<>();
         List<Member> behindHubs = new ArrayList<>();
-        for (NodeEntry entry : entries) {
-            if (scope.isConnectedTo(entry.scope())) {
-                (scope.sees(entry.scope()) ? visible : behindHubs).add(entry.member());
+        membersByScope.forEach((other, members) -> {
+            if (scope.isConnectedTo(other)) {
+                (scope.sees(other) ? visible : behindHubs).addAll(members.values());
             }
-        }
+        });
+        visible.sort(Comparator.comparing(Member::id));
+        behindHubs.sort(Comparator.comparing(Member::id));
         // An exit node needs a direct tunnel, so default routes are omitted.
         List<Prefix> routes = behindHubs.stream()
                 .flatMap(member -> member.subnetRoutes().stream())
