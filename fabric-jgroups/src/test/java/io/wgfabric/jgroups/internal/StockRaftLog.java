@@ -29,6 +29,8 @@ import org.jgroups.protocols.raft.REDIRECT;
 import org.jgroups.raft.StateMachine;
 import org.jgroups.raft.util.Utils;
 import org.jgroups.stack.Protocol;
+import org.jgroups.util.Runner;
+import org.jgroups.util.Util;
 
 /** Unmodified jgroups-raft behind the log interface, used as its manual describes. */
 final class StockRaftLog implements ReplicatedLog {
@@ -46,6 +48,9 @@ final class StockRaftLog implements ReplicatedLog {
         List<Protocol> protocols = new ArrayList<>(below);
         protocols.addAll(List.of(new ELECTION2(), raft, redirect));
         channel = new JChannel(protocols).name(id);
+        // By default, closing waits only 100 ms for the Raft thread, which may still be writing to the directory.
+        var runner = (Runner) Util.getField(Util.getField(RAFT.class, "runner"), raft);
+        runner.setJoinTimeout(Duration.ofSeconds(10).toMillis());
     }
 
     JChannel channel() {
