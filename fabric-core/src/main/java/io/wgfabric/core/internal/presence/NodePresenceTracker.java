@@ -128,7 +128,7 @@ public final class NodePresenceTracker {
     private final Map<NodeId, TimedTunnelReports> pendingPairGossip = new ConcurrentHashMap<>();
     private final Map<NodeId, DeviceSession> deviceSessions = new ConcurrentHashMap<>();
 
-    /** The entries of {@link #heartbeats} with {@link KeepaliveMode#IDLE}. A large cluster has few, as its nodes are sparse. */
+    /** The entries of {@link #heartbeats} with {@link KeepaliveMode#IDLE}. In a large cluster, most have {@link KeepaliveMode#SPARSE}. */
     private final Map<NodeId, LastHeartbeat> idleHeartbeats = new ConcurrentHashMap<>();
 
     private final TunnelStatusTable pairs;
