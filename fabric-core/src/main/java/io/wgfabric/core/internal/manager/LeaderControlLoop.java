@@ -28,7 +28,7 @@ public final class LeaderControlLoop {
     /** The time limit for one phase of a node's key rotation. It keeps a stuck node from blocking other nodes. */
     public static final Duration PHASE_TIMEOUT = Duration.ofMinutes(4);
 
-    /** The shortest time between two scans of all nodes in a large cluster, where a scan is most of the cost of a tick. */
+    /** The usual time between two scans of all nodes in a large cluster, where a scan is most of the cost of a tick. */
     private static final Duration LARGE_SCAN_INTERVAL = Duration.ofSeconds(1);
 
     private final Fabric fabric;
@@ -96,8 +96,6 @@ public final class LeaderControlLoop {
         replicas.reconcile(view);
         if (view.nodes().size() < Timing.LARGE_CLUSTER || !presence.now().isBefore(nextScanAt)) {
             scanNodes(view);
-        } else {
-            keyRotations.advanceKnown(view);
         }
         expiry.expireTags(view);
         expiry.prune(view);
@@ -105,11 +103,13 @@ public final class LeaderControlLoop {
     }
 
     private void scanNodes(FabricStateView view) {
-        nextScanAt = presence.now().plus(LARGE_SCAN_INTERVAL);
-        keyRotations.startDue(view);
+        boolean hasStartedRotation = keyRotations.startDue(view);
         for (Node node : view.nodes()) {
             keyRotations.advance(view, node);
             expiry.reconcile(view, node);
         }
+        // Nodes rotate their keys a few at a time, so a delay in each step would add up over the cluster.
+        boolean isRotating = hasStartedRotation || keyRotations.hasActiveRotation();
+        nextScanAt = isRotating ? Instant.MIN : presence.now().plus(LARGE_SCAN_INTERVAL);
     }
 }

@@ -64,19 +64,20 @@ final class NodeKeyRotationController {
         phases.keySet().removeIf(id -> view.node(id).map(Node::rotation).isEmpty());
     }
 
-    void startDue(FabricStateView view) {
+    /** Returns whether {@link #advance} has seen a rotation that has not been {@linkplain #prune pruned}. */
+    boolean hasActiveRotation() {
+        return !phases.isEmpty();
+    }
+
+    /** Starts the rotations that are due, and returns whether there were any. */
+    boolean startDue(FabricStateView view) {
         Instant now = submitter.commandTime(view);
-        for (Node node : scheduler.due(view, presence, now)) {
+        List<Node> due = scheduler.due(view, presence, now);
+        for (Node node : due) {
             scheduler.recordAttempt(view, node.id(), now);
             var unused = submitter.submit("rotate:" + node.id() + ":" + view.revision(), new RotateNodeKey(node.id()));
         }
-    }
-
-    /** Advances the rotations that {@link #advance} has already seen, which needs no scan of all nodes. */
-    void advanceKnown(FabricStateView view) {
-        for (NodeId id : List.copyOf(phases.keySet())) {
-            view.node(id).ifPresent(node -> advance(view, node));
-        }
+        return !due.isEmpty();
     }
 
     void advance(FabricStateView view, Node node) {

@@ -340,7 +340,24 @@ class NodeExpiryAndRotationTest {
     }
 
     @Test
-    void rotationInLargeClusterAdvancesBetweenScans() {
+    void scansLargeClusterOncePerSecond() {
+        submit(new Command.AddPool(Prefix.parse("10.1.0.0/16")));
+        join(Timing.LARGE_CLUSTER);
+        submit(new Command.QuarantineNode(NODE, "odd", Duration.ofMinutes(1)));
+        now = now.plusMillis(59_800);
+        controller.tick();
+
+        now = now.plusMillis(400);
+        controller.tick();
+        assertTrue(fabric.view().node(NODE).orElseThrow().isQuarantined());
+
+        now = now.plusMillis(600);
+        controller.tick();
+        assertTrue(fabric.view().node(NODE).orElseThrow().isActive());
+    }
+
+    @Test
+    void scansLargeClusterOnEveryTickDuringRotation() {
         submit(new Command.AddPool(Prefix.parse("10.1.0.0/16")));
         join(Timing.LARGE_CLUSTER);
         assertFalse(controller.needsFastTicks());

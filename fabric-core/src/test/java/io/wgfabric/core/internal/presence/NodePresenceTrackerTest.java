@@ -14,6 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.IntPredicate;
@@ -189,6 +190,25 @@ class NodePresenceTrackerTest {
     void lostManagerExtendsNeitherItsOwnDeadlineNorThatOfAnActiveNode() {
         assertEquals(14, secondsUntilOffline(idleHeartbeat(), NODE.text(), seconds -> seconds < 8));
         assertEquals(14, secondsUntilOffline(heartbeat(1), "m1", seconds -> seconds < 8));
+    }
+
+    @Test
+    void nodeThatHasBecomeActiveIsNotReportedAsSuspect() {
+        now = now.plus(Timing.DEFAULT.offlineAfter());
+        NodeId stillIdle = NodeId.of(2);
+        presence.recordHeartbeat(NODE, idleHeartbeat());
+        presence.recordHeartbeat(stillIdle, idleHeartbeat());
+        now = now.plus(Timing.DEFAULT.suspectAfter());
+        presence.recordHeartbeat(NODE, heartbeat(1));
+
+        List<NodeId> suspects = new ArrayList<>();
+        presence.gossip(ReplicatedLogStub.create(datagram -> {
+            if (PresenceGossip.decode(datagram).orElseThrow() instanceof PresenceGossip.Suspects batch) {
+                suspects.addAll(batch.suspects());
+            }
+        }));
+
+        assertEquals(List.of(stillIdle), suspects);
     }
 
     @Test
