@@ -81,6 +81,14 @@ final class WideAreaPathTest extends NamespaceTestBase {
             uplink.setMtu(1_400);
             awaitMtu("direct path narrows to 1,400", 1_328);
             pair.assertLargePacketsPass();
+            await(
+                    "doctor to report the MTU",
+                    () -> nearManager
+                            .machine()
+                            .runProgram(List.of("doctor", "a", "b"))
+                            .out()
+                            .replaceAll("\\s+", " ")
+                            .contains("with MTU 1328"));
 
             uplink.setMtu(1_280);
             network.backbone().nft(BLOCK_DIRECT_PATHS);
@@ -122,15 +130,32 @@ final class WideAreaPathTest extends NamespaceTestBase {
     @Order(4)
     void returnsToNearerRelayAfterItsRestart() {
         network.backbone().nft(BLOCK_DIRECT_PATHS);
+        restartNearerRelay("back on the nearer relay", () -> {});
+        restartNearerRelay("the same after a long outage", () -> assertKeepsRetrying("udp dport 7443"));
+    }
+
+    /** Waits for longer than an idle node needs to reach its longest retry interval, and checks that {@code a} does not. */
+    private void assertKeepsRetrying(String match) {
+        NamespaceTestHost host = nearManager.host();
+        host.nft("table inet lab-retry { chain c { type filter hook input priority 0; ip saddr %s %s counter; }; }"
+                .formatted(a.address(), match));
+        for (int i = 0; i < 6; i++) {
+            long before = host.countedPackets("lab-retry");
+            Await.sleep(Duration.ofSeconds(10));
+            assertTrue(host.countedPackets("lab-retry") > before, "no attempt to reach the relay in 10 s");
+        }
+        host.nft("delete table inet lab-retry");
+    }
+
+    private void restartNearerRelay(String scenario, Runnable duringOutage) {
         awaitReply(a, b);
         nearManager.kill();
         awaitReply(a, b);
         assertFalse(answersWithin(300));
         assertLossless(pings -> {
+            duringOutage.run();
             nearManager.restart();
-            table.addRow(
-                    "back on the nearer relay",
-                    Await.until("the nearer relay", RETURN_DEADLINE, () -> answersWithin(200)));
+            table.addRow(scenario, Await.until("the nearer relay", RETURN_DEADLINE, () -> answersWithin(200)));
         });
     }
 
@@ -138,14 +163,18 @@ final class WideAreaPathTest extends NamespaceTestBase {
         return a.run("fping", "-r0", "-t" + millis, b.v4().toString()).ok();
     }
 
-    @Test
-    @Order(5)
-    void keepsTlsRelayWhileOtherNetworksComeAndGo() {
+    private void blockUdp() {
         network.backbone()
                 .nft(
                         "table inet lab-no-udp { chain c { type filter hook forward priority 0; ip saddr %s meta l4proto udp drop; }; }"
                                 .formatted(a.address()));
         await("TLS relays", () -> a.reaches(b.v4()) && a.relayTransports().equals(Set.of("tls")));
+    }
+
+    @Test
+    @Order(5)
+    void keepsTlsRelayWhileOtherNetworksComeAndGo() {
+        blockUdp();
         assertLossless(pings -> {
             for (String bridge : List.of("br-0123456789ab", "br-lan", "docker0")) {
                 a.host().sh("ip link add $1 up type bridge; ip addr add 172.18.0.1/16 dev $1", bridge);
@@ -158,6 +187,15 @@ final class WideAreaPathTest extends NamespaceTestBase {
 
     @Test
     @Order(6)
+    void tlsRelayCarriesLargePacketsAndReturnsAfterItsRestart() {
+        blockUdp();
+        restartNearerRelay("back on the nearer TLS relay", () -> assertKeepsRetrying("tcp dport 7443"));
+        uplink.setMtu(1_400);
+        pair.assertLargePacketsPass();
+    }
+
+    @Test
+    @Order(7)
     void wakesNodeWhoseNatHasForgottenTheRelays() {
         NamespaceTestHost router = addHost("router");
 
@@ -177,16 +215,18 @@ final class WideAreaPathTest extends NamespaceTestBase {
     }
 
     @Test
-    @Order(7)
+    @Order(8)
     void returnsToLanButNotToSimilarPath() {
-        a.host()
-                .sh(
-                        "ip link add docker0 up type veth peer name guest; ip link set guest up; ip addr add 172.17.0.1/16 dev docker0");
+        for (int i = 0; i < 16; i++) {
+            String bridge = i == 0 ? "docker0" : "br-%012x".formatted(i);
+            a.host().sh("ip link add $1 up type veth peer name guest$2; ip link set guest$2 up", bridge, i);
+            a.host().sh("ip addr add 172.17.$2.1/24 dev $1", bridge, i);
+        }
         try (ContinuousPing traffic = startDirectPings()) {
             DelayLine lan = network.addLink(a.host(), b.host(), Prefix.parse("192.168.7.0/24"), Duration.ofMillis(1));
             await("the pair to find its LAN", () -> !pair.usesUplinks());
             assertFalse(
-                    cluster.restClient().get("/v1/nodes/a").toString().contains("172.17.0.1"),
+                    cluster.restClient().get("/v1/nodes/a").toString().contains("172.17."),
                     "container networks are no candidates");
 
             lan.setMtu(0);

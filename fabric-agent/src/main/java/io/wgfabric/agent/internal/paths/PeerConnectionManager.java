@@ -695,6 +695,8 @@ public final class PeerConnectionManager implements AutoCloseable {
                     && after.checks().unanswered() >= VERIFY_RELAYS_AFTER
                     && after.phase() != PathPhase.UNREACHABLE) {
                 relays.verify();
+            } else if (after.phase() == PathPhase.RELAYED && !isOverloaded()) {
+                relays.verifySilent();
             }
             if (event instanceof PathEvent.BetterPathAnswered
                     && before.path() instanceof NetworkPath.Direct old

@@ -12,6 +12,7 @@ import io.wgfabric.protocol.internal.relay.RelayFrameDecoder;
 import io.wgfabric.protocol.internal.udp.UdpEventLoop;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.net.ConnectException;
 import java.net.http.HttpRequest.BodyPublisher;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
@@ -93,6 +94,7 @@ final class HttpRelayStream {
     private boolean lastUploadFailed;
     private boolean awaitsResponse;
     private boolean closed;
+    private volatile boolean wasRefused;
 
     HttpRelayStream(NodeId self, ControlPlaneClient client, String manager, UdpEventLoop loop, Listener listener) {
         this.self = RelayFrame.bits(self);
@@ -124,6 +126,11 @@ final class HttpRelayStream {
         startTimeout();
         // The ping bypasses the queue's limit, so that congestion does not drop it.
         enqueue(InterfaceSlot.MAIN, self, Unpooled.wrappedBuffer(new byte[1]));
+    }
+
+    /** Returns whether the last request failed because nothing listens at the relay's address. */
+    boolean wasRefused() {
+        return wasRefused;
     }
 
     private void startTimeout() {
@@ -200,7 +207,10 @@ final class HttpRelayStream {
                             return exchange;
                         },
                         requests)
-                .handle((response, failure) -> failure == null ? "status " + response.statusCode() : failure.toString())
+                .handle((response, failure) -> {
+                    wasRefused = failure != null && failure.getCause() instanceof ConnectException;
+                    return failure == null ? "status " + response.statusCode() : failure.toString();
+                })
                 .thenAcceptAsync(done, loop);
     }
 

@@ -123,6 +123,14 @@ public final class RelayClient {
         sessions.values().forEach(RelaySession::verify);
     }
 
+    /**
+     * Verifies the sessions whose relay has been silent for a few seconds. Call this repeatedly while traffic is relayed: a
+     * nearer relay may have restarted, and carries nothing for this node until it has registered again.
+     */
+    public void verifySilent() {
+        sessions.values().forEach(RelaySession::verifyIfSilent);
+    }
+
     /** Sets up the sessions again, because this host's address has changed. */
     public void reconnect() {
         sessions.values().forEach(RelaySession::reconnect);

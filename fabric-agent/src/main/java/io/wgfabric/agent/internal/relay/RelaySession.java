@@ -39,6 +39,9 @@ final class RelaySession {
 
     private static final long MIN_VERIFY_INTERVAL_MILLIS = 2_000;
 
+    /** With the 20 s that comparing two paths can take, this keeps the return to a restarted relay within 30 s. */
+    private static final long MAX_SILENCE_MILLIS = 5_000;
+
     private static final byte[] KEEPALIVE = StunMessage.builder(StunMessage.INDICATION, StunMessage.newTransaction())
             .build();
 
@@ -64,6 +67,8 @@ final class RelaySession {
 
     private RelayStatus status;
     private long refreshedAt;
+    private long requestSentAt;
+    private boolean wasRefused;
     private long udpReceivedAt = Long.MIN_VALUE / 2;
     private long retryMillis = FIRST_RETRY_MILLIS;
 
@@ -145,6 +150,26 @@ final class RelaySession {
         }
     }
 
+    /**
+     * Registers again if the relay has been silent for a while. A TLS handshake would burden an overloaded manager, so this sends
+     * only a datagram, unless the manager was down. An open stream needs nothing, because it ends with its relay.
+     */
+    void verifyIfSilent() {
+        long now = UdpEventLoop.nowMillis();
+        if (attempts > 0
+                || status.transport() == Transport.TLS
+                || now - Math.max(requestSentAt, udpReceivedAt) < MAX_SILENCE_MILLIS) {
+            return;
+        }
+        if (wasRefused && status.transport() == Transport.NONE) {
+            refresh();
+        } else {
+            challenges = 0;
+            transaction = StunMessage.newTransaction();
+            var unused = transmit();
+        }
+    }
+
     void reconnect() {
         closeStream();
         retryMillis = FIRST_RETRY_MILLIS;
@@ -177,9 +202,18 @@ final class RelaySession {
     }
 
     private void sendRequest() {
+        if (transmit()) {
+            timer.schedule(
+                    SchedulingDelay.PROCESS.extend(FIRST_TIMEOUT_MILLIS) << Math.min(attempts, UDP_ATTEMPTS - 1));
+            attempts++;
+        }
+    }
+
+    /** Sends the current request once. Returns false if there is none, or no key to sign it. */
+    private boolean transmit() {
         Bytes key = listener.key();
         if (key == null || transaction == null) {
-            return;
+            return false;
         }
         StunMessage.Builder request =
                 StunMessage.builder(StunMessage.REQUEST, transaction).username(self.text());
@@ -192,8 +226,8 @@ final class RelaySession {
         } else {
             candidates().forEach(candidate -> socket.send(candidate, bytes));
         }
-        timer.schedule(SchedulingDelay.PROCESS.extend(FIRST_TIMEOUT_MILLIS) << Math.min(attempts, UDP_ATTEMPTS - 1));
-        attempts++;
+        requestSentAt = UdpEventLoop.nowMillis();
+        return true;
     }
 
     /** IPv4 goes first: it shows the NAT mapping, and leaves room for the frame header in a 1,500-byte packet. */
@@ -299,6 +333,7 @@ final class RelaySession {
 
         @Override
         public void onEnd() {
+            wasRefused = stream != null && stream.wasRefused();
             stream = null;
             // While a refresh is in progress, the relay may have ended the stream because UDP works again.
             if (status.transport() != Transport.UDP && (attempts == 0 || nonce == null)) {

@@ -9,9 +9,12 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.protocol.internal.relay.StunMessage;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -325,6 +328,59 @@ class PeerConnectionSimulationTest {
         int before = tunnel.a.sentChecks.size() + tunnel.b.sentChecks.size();
         stream(tunnel, 1_000, 20_000);
         assertEquals(before, tunnel.a.sentChecks.size() + tunnel.b.sentChecks.size());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void movesToNearerRelayButNotBetweenSimilarOnes(boolean isBusy) {
+        for (int seed = 0; seed < SEEDS / 10; seed++) {
+            SimulatedTunnel tunnel = tunnel(Network.OPEN, seed);
+            tunnel.samplesTraffic = isBusy;
+            tunnel.directFilter = packet -> true;
+            Random jitter = new Random(seed);
+            Set<NetworkPath> congested = new HashSet<>();
+            for (NodeId relay : List.of(SimulatedTunnel.RELAY, NodeId.of(10))) {
+                var path = new NetworkPath.Relayed(relay);
+                tunnel.relays.put(relay, () -> (congested.contains(path) ? 90 : 30) + jitter.nextInt(10));
+            }
+            stream(tunnel, 200, 2_000);
+            List<NetworkPath> first = paths(tunnel);
+            // The pair's own traffic fills the queue of the relay that it uses.
+            congested.addAll(first);
+            for (int second = 0; second < 120; second++) {
+                stream(tunnel, 200, 1_000);
+                assertEquals(first, paths(tunnel), "seed " + seed);
+            }
+
+            var nearer = new NetworkPath.Relayed(NodeId.of(11));
+            tunnel.relays.put(nearer.relay(), () -> 10);
+            stream(tunnel, 200, 21_000);
+            assertEquals(List.of(nearer, nearer), paths(tunnel), "seed " + seed);
+        }
+    }
+
+    private static List<NetworkPath> paths(SimulatedTunnel tunnel) {
+        return Stream.of(tunnel.a, tunnel.b)
+                .map(end -> Objects.requireNonNull(end.connection.state().path()))
+                .toList();
+    }
+
+    @Test
+    void busyNodeMeasuresThePathMtuOnceItSendsLargePackets() {
+        SimulatedTunnel tunnel = tunnel(Network.OPEN, 1);
+        tunnel.samplesTraffic = true;
+        tunnel.directFilter = packet -> packet.readableBytes() > 1_232;
+        stream(tunnel, 1_000, 40_000);
+        assertEquals(0, tunnel.a.connection.reducedMtu());
+
+        tunnel.packetBytes = 1_452;
+        stream(tunnel, 1_000, 3_000);
+        assertEquals(1_200, tunnel.a.connection.reducedMtu());
+
+        tunnel.packetBytes = 1_232;
+        tunnel.directFilter = packet -> false;
+        stream(tunnel, 1_000, 33_000);
+        assertEquals(0, tunnel.a.connection.reducedMtu());
     }
 
     @Test

@@ -24,6 +24,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Semaphore;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -33,7 +34,8 @@ import java.util.function.Supplier;
  * 5 s, and roams to the source of every valid packet.
  */
 final class SimulatedTunnel {
-    private static final NodeId RELAY = NodeId.of(9);
+    static final NodeId RELAY = NodeId.of(9);
+
     private static final long REKEY_TIMEOUT_MILLIS = 5_000;
     private static final long RESYNC_MILLIS = 5_000;
 
@@ -50,6 +52,12 @@ final class SimulatedTunnel {
     long directDelay = 10;
     long relayDelay = 30;
     boolean relayWorks = true;
+
+    /** Each relay, with the source of the delays of its packets. */
+    final Map<NodeId, LongSupplier> relays = new TreeMap<>(Map.of(RELAY, () -> relayDelay));
+
+    /** The size of an application packet, with WireGuard's overhead. */
+    int packetBytes = 128;
 
     /** The longest time that an agent takes to read a packet from its WireGuard. */
     int maxReadDelay = 3;
@@ -159,7 +167,7 @@ final class SimulatedTunnel {
 
         private void sendStaged() {
             if (hasSession) {
-                staged.forEach(number -> emit(4, number, 128));
+                staged.forEach(number -> emit(4, number, packetBytes));
                 staged.clear();
             } else if (!staged.isEmpty() && now - lastHandshakeSent >= REKEY_TIMEOUT_MILLIS) {
                 lastHandshakeSent = now;
@@ -272,7 +280,7 @@ final class SimulatedTunnel {
 
         @Override
         public List<NodeId> relays() {
-            return List.of(RELAY);
+            return List.copyOf(relays.keySet());
         }
 
         @Override
@@ -283,8 +291,10 @@ final class SimulatedTunnel {
             if (path instanceof NetworkPath.Direct) {
                 lastDirectSend = now;
                 after(directDelay, () -> peer().receiveDirect(copy));
-            } else if (relayWorks) {
-                after(relayDelay, () -> peer().receiveInAgent(copy, path));
+            } else if (relayWorks && path instanceof NetworkPath.Relayed relayed) {
+                after(
+                        Objects.requireNonNull(relays.get(relayed.relay())).getAsLong(),
+                        () -> peer().receiveInAgent(copy, path));
             }
         }
 
