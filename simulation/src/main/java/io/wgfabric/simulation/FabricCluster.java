@@ -197,8 +197,8 @@ public final class FabricCluster implements AutoCloseable {
     }
 
     /**
-     * Waits until all running nodes can ping each other. Returns an incomplete result after 90 s plus 3 s per
-     * node.
+     * Waits until all running nodes can ping each other. Every pair is pinged at least once, however long that takes.
+     * Pairs that do not answer are retried until 90 s plus 3 s per node have passed; the result is then incomplete.
      */
     public MeshReachability awaitMesh() {
         return driver.awaitMesh();

@@ -140,6 +140,9 @@ final class ClusterScaleTest {
         report.addReachability(phase, matrix.build());
         assertTrue(mesh.requireComplete().hasUniqueAddresses(), mesh.nodes()::toString);
         assertEquals(expectedNodes, names.size());
+        assertTrue(
+                mesh.elapsed().compareTo(cluster.meshTimeout()) <= 0,
+                () -> "the sweep has missed its deadline: " + mesh);
         System.out.println(mesh);
         return mesh;
     }

@@ -558,10 +558,13 @@ public final class ClusterDriver implements AutoCloseable {
         return ready ? "revision %s, digest %.12s".formatted(status.path("revision"), digest) : "";
     }
 
-    /** Waits until all running nodes can ping each other. The timeout is 90 s plus 3 s per node. */
+    /** Waits until all running nodes can ping each other; see {@link MeshProber#await}. */
     public MeshReachability awaitMesh() {
-        List<NodeDriver> running = runningNodes();
-        return MeshProber.await(running, TIMEOUT.plusSeconds(3L * running.size()));
+        return MeshProber.await(runningNodes(), meshTimeout());
+    }
+
+    public Duration meshTimeout() {
+        return TIMEOUT.plusSeconds(3L * runningNodes().size());
     }
 
     /** Returns the directory that contains the node logs. Container logs are written only by {@link #close}. */
