@@ -187,7 +187,8 @@ final class NodeConnectivityChecks {
                     + NodeHealthChecks.FORWARD_UDP;
         }
         return from.isBehindNat() && to.isBehindNat()
-                ? "forward " + from.describePort() + " or " + to.describePort() + " through its NAT router and firewall"
+                ? "forward " + from.describePort() + " or " + to.describePort()
+                        + " through its NAT router and firewall, then leave the pair idle for a minute"
                 : "allow " + from.describePort() + " and " + to.describePort() + " through firewalls";
     }
 

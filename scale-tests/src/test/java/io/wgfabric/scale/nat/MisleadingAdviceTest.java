@@ -117,7 +117,7 @@ final class MisleadingAdviceTest extends NamespaceTestBase {
 
     @Test
     @Order(4)
-    void plainLinuxNatsAreRelayed() {
+    void plainLinuxNatsAreRelayedUntilOneForwardsItsPort() {
         // Checks that both ends send at the same moment would cross, and open both NATs.
         await("the pair to go idle", () -> a.activeConnections().isEmpty());
         forward(manager, "udp dport 7443");
@@ -131,6 +131,15 @@ final class MisleadingAdviceTest extends NamespaceTestBase {
         assertFalse(Await.poll(Duration.ofSeconds(15), () -> a.reaches(b.v4()) && a.isDirect(b)));
         assertAdvice(manager, "doctor a b", "relay on m1 over UDP");
         assertAdvice(manager, "doctor a b", "forward 51820/udp on a or 51820/udp on b through its NAT router");
+
+        forward(b, "udp dport 51820");
+        Await.until(
+                "the router to forget the idle pair",
+                Duration.ofMinutes(1),
+                () -> !router(b)
+                        .sh("cat /proc/net/nf_conntrack")
+                        .contains("src=" + router(a).address() + " "));
+        await("a direct path after following the advice", () -> a.reaches(b.v4()) && a.isDirect(b));
     }
 
     @Test
@@ -148,5 +157,8 @@ final class MisleadingAdviceTest extends NamespaceTestBase {
         b.runChecked("ip", "link", "set", "eth0", "mtu", "1280");
         awaitMtu(b, 1280);
         assertAdvice(b, "doctor", "mtu ok eth0 has MTU 1280; the agent lowers the MTU");
+        await(
+                "large packets to pass",
+                () -> a.run("ping", "-c1", "-W1", "-s3000", b.v4().toString()).ok());
     }
 }
