@@ -38,8 +38,11 @@ final class WideAreaPathTest extends NamespaceTestBase {
     private final WideAreaPair pair = new WideAreaPair(network, a, b);
 
     WideAreaPathTest() {
-        super(2, "scenario", "result");
-        var unused = network.addDelay(cluster.managers().get(1).host(), Duration.ofMillis(70));
+        // With three managers, the others keep their quorum while the near one is down.
+        super(3, "scenario", "result");
+        for (NodeDriver farManager : cluster.managers().subList(1, 3)) {
+            var unused = network.addDelay(farManager.host(), Duration.ofMillis(70));
+        }
     }
 
     @AfterEach
