@@ -40,6 +40,12 @@ public interface FabricStateView {
     /** Returns all nodes, ordered by ID. */
     Collection<Node> nodes();
 
+    /**
+     * Returns the IDs of the nodes that were added, changed or removed since an earlier view. The result can repeat IDs,
+     * and include unchanged nodes. If that view is recent, the cost usually follows the number of changes.
+     */
+    Collection<NodeId> nodesChangedSince(FabricStateView earlier);
+
     /** Returns the managers, ordered by ID. Like {@link #routers}, this uses an index and does not scan all nodes. */
     Collection<Node> managers();
 

@@ -56,6 +56,11 @@ public record ReplicatedStateView(FabricState state) implements FabricStateView 
     }
 
     @Override
+    public Collection<NodeId> nodesChangedSince(FabricStateView earlier) {
+        return state.nodeTable().changedSince(((ReplicatedStateView) earlier).state.nodeTable());
+    }
+
+    @Override
     public Collection<Node> managers() {
         return state.managers();
     }

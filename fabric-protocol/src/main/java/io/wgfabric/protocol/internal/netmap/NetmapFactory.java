@@ -18,9 +18,11 @@ import io.wgfabric.protocol.internal.access.TrafficSourceOrDestination;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.netmap.NodeVisibility.Scope;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -68,10 +70,10 @@ public final class NetmapFactory {
             List<Prefix> routesViaHubs,
             @Nullable PacketFilterCompiler filters) {}
 
-    private final Map<NodeId, NodeEntry> entriesById = new HashMap<>();
+    private final Map<NodeId, NodeEntry> entries = new HashMap<>();
 
-    /** Sorted by node ID. */
-    private final List<NodeEntry> entries = new ArrayList<>();
+    /** All members in the order of a netmap. */
+    private final SortedMap<NodeId, Member> allMembers = new TreeMap<>();
 
     /** Lets the cost of finding a node's peers follow their number, instead of the size of the cluster. */
     private final Map<Scope, SortedMap<NodeId, Member>> membersByScope = new HashMap<>();
@@ -91,7 +93,7 @@ public final class NetmapFactory {
         visibility = NodeVisibility.of(view, null);
         header = Netmap.of(view.cluster().orElseThrow(), view, List.of());
         policyTags = Netmap.policyTags(view.cluster().orElseThrow());
-        recordChanges(updateEntries(/* replaceAll= */ true));
+        recordChanges(updateEntries(view.nodes().stream().map(Node::id).toList(), /* force= */ true));
     }
 
     /** Moves on to a later state. */
@@ -99,6 +101,7 @@ public final class NetmapFactory {
         Netmap previous = header;
         Cluster cluster = later.cluster().orElseThrow();
 
+        Set<NodeId> outdated = new HashSet<>(later.nodesChangedSince(view));
         view = later;
         visibility = NodeVisibility.of(view, visibility);
         header = Netmap.of(cluster, view, List.of());
@@ -107,42 +110,49 @@ public final class NetmapFactory {
             policyTags = Netmap.policyTags(cluster);
             changedAt.clear();
             peersByScope.clear();
+            outdated.addAll(entries.keySet());
         }
-        recordChanges(updateEntries(hasNewSettings));
+        recordChanges(updateEntries(outdated, hasNewSettings));
     }
 
     /** Returns the old and the new entries of the nodes that have changed. */
     @SuppressWarnings("ReferenceEquality") // States share their unchanged nodes.
-    private List<NodeEntry> updateEntries(boolean replaceAll) {
+    private List<NodeEntry> updateEntries(Collection<NodeId> ids, boolean force) {
         List<NodeEntry> changed = new ArrayList<>();
-        int index = 0;
-        for (Node node : view.nodes()) {
-            if (!replaceAll && index < entries.size() && entries.get(index).node() == node) {
-                index++;
-            } else if (node.isActive()) {
-                while (index < entries.size() && entries.get(index).node().id().compareTo(node.id()) < 0) {
-                    changed.add(removeEntry(index));
-                }
-                NodeEntry old = entriesById.get(node.id());
-                if (old == null) {
-                    entries.add(index, newEntry(node, null));
-                    changed.add(entries.get(index));
-                } else if (replaceAll || old.node() != node) {
-                    entries.set(index, newEntry(node, old));
-                    Collections.addAll(changed, old, entries.get(index));
-                }
-                entriesById.put(node.id(), entries.get(index++));
+        for (NodeId id : ids) {
+            Node node = view.node(id).filter(Node::isActive).orElse(null);
+            NodeEntry old = entries.get(id);
+            if (old != null && old.node() == node && !force) {
+                continue;
             }
-        }
-        while (index < entries.size()) {
-            changed.add(removeEntry(index));
+            if (old != null) {
+                remove(old);
+                changed.add(old);
+            }
+            if (node != null) {
+                NodeEntry entry = newEntry(node, old);
+                add(entry);
+                changed.add(entry);
+            }
         }
         return changed;
     }
 
-    private NodeEntry removeEntry(int index) {
-        entriesById.remove(entries.get(index).node().id());
-        return entries.remove(index);
+    private void add(NodeEntry entry) {
+        NodeId id = entry.node().id();
+        entries.put(id, entry);
+        allMembers.put(id, entry.member());
+        membersByScope.computeIfAbsent(entry.scope(), scope -> new TreeMap<>()).put(id, entry.member());
+    }
+
+    private void remove(NodeEntry entry) {
+        NodeId id = entry.node().id();
+        entries.remove(id);
+        allMembers.remove(id);
+        membersByScope.computeIfPresent(entry.scope(), (scope, members) -> {
+            members.remove(id);
+            return members.isEmpty() ? null : members;
+        });
     }
 
     private NodeEntry newEntry(Node node, @Nullable NodeEntry old) {
@@ -163,7 +173,7 @@ public final class NetmapFactory {
         if (changed.isEmpty()) {
             return;
         }
-        changed.forEach(this::updateScopeIndex);
+
         // The routes of a router can concern even the nodes from which it is hidden.
         boolean hasRouter = changed.stream().anyMatch(entry -> entry.node().isRouter());
         Scope sources = hasRouter
@@ -178,23 +188,8 @@ public final class NetmapFactory {
         changedAt.replaceAll((scope, old) -> isAffected.test(scope) ? version : old);
         changed.forEach(entry -> changedAt.putIfAbsent(entry.scope(), version));
         if (changedAt.size() > 2 * entries.size()) {
-            changedAt.keySet().retainAll(entries.stream().map(NodeEntry::scope).collect(Collectors.toSet()));
+            changedAt.keySet().retainAll(membersByScope.keySet());
             peersByScope.keySet().retainAll(changedAt.keySet());
-        }
-    }
-
-    /** Adds a current entry to the index, or removes a former one. A node's former entry must come first. */
-    @SuppressWarnings("ReferenceEquality")
-    private void updateScopeIndex(NodeEntry entry) {
-        NodeId id = entry.node().id();
-        SortedMap<NodeId, Member> members = membersByScope.computeIfAbsent(entry.scope(), scope -> new TreeMap<>());
-        if (entriesById.get(id) == entry) {
-            members.put(id, entry.member());
-        } else {
-            members.remove(id);
-        }
-        if (members.isEmpty()) {
-            membersByScope.remove(entry.scope());
         }
     }
 
@@ -213,11 +208,11 @@ public final class NetmapFactory {
     }
 
     public Set<Audience> audiences() {
-        return entries.stream().map(NodeEntry::audience).collect(Collectors.toSet());
+        return entries.values().stream().map(NodeEntry::audience).collect(Collectors.toSet());
     }
 
     private Optional<NodeEntry> find(NodeId node) {
-        return Optional.ofNullable(entriesById.get(node));
+        return Optional.ofNullable(entries.get(node));
     }
 
     /** Returns false if the netmap of an audience is known to be the same as at an earlier version of this factory. */
@@ -264,7 +259,7 @@ public final class NetmapFactory {
 
     private Peers findPeers(Scope scope) {
         if (scope.equals(Scope.ALL)) {
-            return new Peers(entries.stream().map(NodeEntry::member).toList(), List.of(), null);
+            return new Peers(List.copyOf(allMembers.values()), List.of(), null);
         }
         List<Member> visible = new ArrayList<>();
         List<Member> behindHubs = new ArrayList<>();

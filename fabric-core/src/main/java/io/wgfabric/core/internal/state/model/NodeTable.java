@@ -5,6 +5,8 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.PublicKey;
 import java.util.Collection;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.pcollections.TreePMap;
 import org.pcollections.TreePSet;
 
@@ -16,10 +18,12 @@ public record NodeTable(
         TreePMap<NodeId, Node> byId,
         TreePMap<NodeName, NodeId> names,
         TreePMap<PublicKey, NodeId> keys,
-        TreePSet<NodeId> routers) {
+        TreePSet<NodeId> routers,
+        NodeChangeLog changes) {
 
     public static NodeTable of(Collection<Node> nodes) {
-        NodeTable table = new NodeTable(TreePMap.empty(), TreePMap.empty(), TreePMap.empty(), TreePSet.empty());
+        NodeTable table = new NodeTable(
+                TreePMap.empty(), TreePMap.empty(), TreePMap.empty(), TreePSet.empty(), NodeChangeLog.start());
         for (Node node : nodes) {
             table = table.plus(node);
         }
@@ -35,7 +39,8 @@ public record NodeTable(
                 byId.plus(id, node),
                 base.names.plus(node.name(), id),
                 base.keys.plus(node.keys().main(), id).plus(node.keys().spare(), id),
-                node.isRouter() ? routers.plus(id) : base.routers);
+                node.isRouter() ? routers.plus(id) : base.routers,
+                changes.plus(id));
     }
 
     public NodeTable minus(Node node) {
@@ -43,6 +48,29 @@ public record NodeTable(
                 byId.minus(node.id()),
                 names.minus(node.name()),
                 keys.minus(node.keys().main()).minus(node.keys().spare()),
-                routers.minus(node.id()));
+                routers.minus(node.id()),
+                changes.plus(node.id()));
+    }
+
+    /** Returns the IDs of all nodes that differ from those of another table, and possibly further IDs. */
+    public Collection<NodeId> changedSince(NodeTable earlier) {
+        return changes.since(earlier.changes)
+                .orElseGet(() -> Stream.concat(earlier.byId.keySet().stream(), byId.keySet().stream())
+                        .toList());
+    }
+
+    /** Ignores the change log, which a snapshot does not preserve. */
+    @Override
+    public boolean equals(@Nullable Object object) {
+        return object instanceof NodeTable other
+                && byId.equals(other.byId)
+                && names.equals(other.names)
+                && keys.equals(other.keys)
+                && routers.equals(other.routers);
+    }
+
+    @Override
+    public int hashCode() {
+        return byId.hashCode();
     }
 }
