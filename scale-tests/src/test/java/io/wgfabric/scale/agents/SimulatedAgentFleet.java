@@ -45,7 +45,7 @@ final class SimulatedAgentFleet implements AutoCloseable {
             "-XX:MaxJavaStackTraceDepth=16",
             "-Xss256k",
             "-Djdk.internal.httpclient.selectorTimeout=30000",
-            "-Djdk.httpclient.keepalive.timeout.h2=320");
+            "-Djdk.httpclient.keepalive.timeout.h2=120");
 
     /**
      * Real agents take no CPU time from the managers, so even ten processes together get a smaller share than these. Linux may

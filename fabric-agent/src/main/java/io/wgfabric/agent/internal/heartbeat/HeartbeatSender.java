@@ -63,14 +63,14 @@ public final class HeartbeatSender {
             // handshake.
             target = asksForSparse ? client.forStreamManager() : client.preferringStreamManager();
         }
-        if (suppressor.tryCopy(isLarge && canWait)) {
+        if (suppressor.tryCopy(isLarge && canWait, quiet)) {
             client.sendToSecondary(suppressor.count() / SECONDARY_ROTATION_PERIOD, PATH, heartbeat, timeout);
         }
         suppressor.recordSent();
         HeartbeatResponse response;
         try {
             response = target.call("POST", PATH, heartbeat, HeartbeatResponse.class, timeout);
-            suppressor.setSparse(Boolean.TRUE.equals(response.sparse()));
+            suppressor.setSparse(asksForSparse && Boolean.TRUE.equals(response.sparse()));
         } finally {
             if (asksForSparse && idleStatus != null) {
                 suppressor.replaceSparseProbes(stream, idleStatus);

@@ -15,6 +15,12 @@ public final class IdleHeartbeatSuppressor {
     /** Every Nth heartbeat is also sent to a second manager. The first might misreport this node's state. */
     private static final int COPY_PERIOD = 3;
 
+    /** A sparsely probed node sends copies in one of this many consecutive windows, which together last an hour. */
+    private static final int COPY_WINDOWS = 6;
+
+    /** Random, so that the nodes of a cluster take turns. */
+    private final int copyWindow = ThreadLocalRandom.current().nextInt(COPY_WINDOWS);
+
     private final Supplier<Timing> timing;
 
     /** The number of heartbeats so far, including skipped ones. */
@@ -57,6 +63,14 @@ public final class IdleHeartbeatSuppressor {
         return isSparse ? timing.get().sparseHeartbeatInterval() : timing.get().idleHeartbeatInterval();
     }
 
+    /**
+     * Returns whether a sparsely probed node is outside its window. Continuous copies would double the connections of a
+     * large cluster. A window spans two copies, because a manager reports only a mismatch that persists.
+     */
+    private boolean pausesCopies() {
+        return isSparse && count / (2 * idlePeriod()) % COPY_WINDOWS != copyWindow;
+    }
+
     void setSparse(boolean sparse) {
         isSparse = sparse;
     }
@@ -73,7 +87,7 @@ public final class IdleHeartbeatSuppressor {
                 || (lastCopy == 0 && clusterSize < Timing.LARGE_CLUSTER)
                 || openStream != stream
                 || skipped + 1 >= period(maxInterval)
-                || count + 1 - lastCopy >= idlePeriod()) {
+                || (!pausesCopies() && count + 1 - lastCopy >= idlePeriod())) {
             return false;
         }
         Heartbeat current = status.get();
@@ -104,8 +118,12 @@ public final class IdleHeartbeatSuppressor {
      * Returns whether a second manager should get this heartbeat too, and if so, assumes that it does.
      *
      * @param rarely whether to use the idle interval in any case, so that a second connection does not add to a burst
+     * @param quiet whether this node has no active tunnel
      */
-    public boolean tryCopy(boolean rarely) {
+    public boolean tryCopy(boolean rarely, boolean quiet) {
+        if (quiet && pausesCopies()) {
+            return false;
+        }
         lastIdle = isIdle() ? count + 1 : lastIdle;
         // A node that has only moved to another stream is soon idle again, and should not open a second connection now.
         boolean wasJustIdle = count + 1 - lastIdle < COPY_PERIOD && lastCopy > 0;

@@ -10,6 +10,7 @@ import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class IdleHeartbeatSuppressorTest {
@@ -26,7 +27,7 @@ class IdleHeartbeatSuppressorTest {
         List<Integer> sent = new ArrayList<>();
         for (int beat = 1; beat <= count; beat++) {
             if (!suppressor.trySkip(1, 10, () -> heartbeat(1))) {
-                sent.add(suppressor.tryCopy(false) ? -beat : beat);
+                sent.add(suppressor.tryCopy(false, quiet) ? -beat : beat);
                 suppressor.recordSent();
                 if (idleAllowed) {
                     suppressor.enterIdle(1, heartbeat(1), quiet);
@@ -97,7 +98,7 @@ class IdleHeartbeatSuppressorTest {
                 if (suppressor.isPeriodStart(12)) {
                     runs.add(beat);
                 }
-                var unused = suppressor.tryCopy(false);
+                var unused = suppressor.tryCopy(false, false);
                 suppressor.recordSent();
                 suppressor.enterIdle(1, heartbeat(1), false);
             }
@@ -125,7 +126,7 @@ class IdleHeartbeatSuppressorTest {
         var fast = new IdleHeartbeatSuppressor(() -> timing);
         Heartbeat status = Heartbeat.builder(1, Revision.ZERO, Revision.ZERO, "0", "kernel")
                 .build();
-        while (!fast.tryCopy(false)) {
+        while (!fast.tryCopy(false, true)) {
             fast.recordSent();
         }
         fast.recordSent();
@@ -139,9 +140,29 @@ class IdleHeartbeatSuppressorTest {
     }
 
     @Test
-    void sparselyProbedNodeSendsEverySixtiethHeartbeat() {
+    void sparselyProbedNodeSendsTwoConsecutiveCopiesPerHour() {
+        assertEquals(List.of(1, 2, -3), sent(3, true, true));
         suppressor.setSparse(true);
-        assertEquals(List.of(1, 2, -3, -63), sent(100, true, true));
+        var unused = sent(717, true, true);
+
+        List<Integer> hour = sent(720, true, true);
+        List<Integer> copies = hour.stream().filter(beat -> beat < 0).toList();
+        assertEquals(12, hour.size(), hour::toString);
+        assertEquals(List.of(copies.get(0), copies.get(0) - 60), copies);
+    }
+
+    @Test
+    void sparselyProbedNodeSendsCopyOnceItHasTraffic() {
+        suppressor.setSparse(true);
+        assertEquals(
+                12,
+                IntStream.range(0, 720)
+                        .filter(beat -> {
+                            boolean isCopied = suppressor.tryCopy(/* rarely= */ true, /* quiet= */ false);
+                            suppressor.recordSent();
+                            return isCopied;
+                        })
+                        .count());
     }
 
     @Test

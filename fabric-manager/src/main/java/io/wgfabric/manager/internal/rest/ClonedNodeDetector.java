@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Detects a node identity that is in use on two hosts because its host or data directory was cloned. Heartbeats then
  * alternate between two agent processes, whereas after a restart the old process stays silent. Each manager detects
- * this independently; agents alternate between two managers, so one of them does. Thread-safe.
+ * this independently; agents alternate between two managers, so one of them does. In a large cluster, clones
+ * are detected only while they have traffic, because idle ones send too few heartbeats. Thread-safe.
  */
 public final class ClonedNodeDetector {
     private static final Logger LOGGER = System.getLogger(ClonedNodeDetector.class.getName());

@@ -36,7 +36,6 @@ import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import io.wgfabric.protocol.internal.FeatureLevels;
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
 import io.wgfabric.protocol.internal.ratelimit.RateLimiter;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
@@ -177,10 +176,9 @@ final class NodeResource {
                     && !RouteFailoverPlanner.mayNeedMonitoring(member.node())
                     && broadcaster.requestProbes(node, heartbeat.keepaliveMode());
             // A TLS handshake for each heartbeat of an idle node would cost more than all the rest.
-            Timing timing = context.presence().timing();
             exchange.request()
                     .connection()
-                    .keepOpenFor(isSparse ? timing.sparseHeartbeatInterval() : timing.idleHeartbeatInterval());
+                    .keepOpenFor(context.presence().timing().idleHeartbeatInterval());
         }
         exchange.sendJson(
                 200,
