@@ -277,9 +277,10 @@ public enum MessageCode {
     NAME_RESERVED_FOR_GATEWAYS("the name %s is reserved; choose another"),
     NAME_USED_BY_DNS_RECORD("the name %s is used by a DNS record; remove it first with 'fabric dns remove %s'"),
     NAME_USED_BY_SERVICE("the name %s belongs to a service; choose another, or see 'fabric service list'"),
-    NAME_OF_TOKEN_IN_USE("the token is for the name %s, which node %s still has; give replicas a token without a name,"
+    NAME_OF_TOKEN_IN_USE("the token is for the name %s, which a node still has; give replicas a token without a name,"
             + " or retry once that node is removed or, if it is ephemeral and has used this token, offline"),
-    NAME_USED_BY_NODE("the name %s belongs to node %s; choose another with --name, or remove that node first"),
+    NAME_USED_BY_NODE(
+            "the name %s belongs to another node; choose a different one with --name, or remove that node first"),
     REASON_TOO_LONG("the reason must be at most %s characters long"),
     SUFFIX_BEFORE(" before %s"),
 
@@ -395,7 +396,9 @@ public enum MessageCode {
     TENANT_RULE_REMOVED("this change would remove the rule that isolates %s; %s"),
     MEMBER_CONNECTS_TENANTS(
             "%s would connect tenants; a member can have only one 'tenant:' tag, and a hub or exit node none"),
-    RULE_CONNECTS_TENANTS("after this change, %s of the access policy would allow traffic between tenants; %s"),
+    RULE_CONNECTS_TENANTS(
+            "after this change, %s of the access policy would allow traffic between tenants"
+            + " (an address of a pool can belong to any tenant); %s"),
     HINT_RESTRICT_RULE("restrict that rule first"),
     TENANT_EXISTS("the tenant already exists"),
     TENANT_ADDED("policy %s"),

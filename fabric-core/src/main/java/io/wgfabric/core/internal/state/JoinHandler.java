@@ -167,7 +167,7 @@ final class JoinHandler {
         }
         NodeId holder = tx.ownerOf(name);
         if (token != null && token.name() != null && holder != null && !holder.equals(command.node())) {
-            return rejected(command.node(), Reason.NAME_TAKEN, MessageCode.NAME_OF_TOKEN_IN_USE, name, holder);
+            return rejected(command.node(), Reason.NAME_TAKEN, MessageCode.NAME_OF_TOKEN_IN_USE, name);
         }
         CommandHandlerResult conflict = validate(tx, command.node(), name, command.keys());
         if (conflict != null) {

@@ -237,7 +237,7 @@ final class NodeCommandHandler {
         if (owner == null || owner.equals(node)) {
             return null;
         }
-        return rejected(node, Reason.NAME_TAKEN, MessageCode.NAME_USED_BY_NODE, name, owner);
+        return rejected(node, Reason.NAME_TAKEN, MessageCode.NAME_USED_BY_NODE, name);
     }
 
     static CommandHandlerResult tag(StateTransaction tx, TagNode command) {

@@ -7,7 +7,6 @@ import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.internal.state.User;
-import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
@@ -50,6 +49,7 @@ final class TenantIsolationChecker {
             Command.ApproveNode.class,
             Command.ApproveRoutes.class,
             Command.SetHub.class,
+            Command.AddPool.class,
             InternalCommand.AddTenant.class,
             InternalCommand.AddDevice.class);
 
@@ -86,7 +86,7 @@ final class TenantIsolationChecker {
                 if (!node.isPending()) {
                     addMatch("node:" + node.name(), tenant);
                 }
-                Stream.concat(node.addresses().stream().map(Address::toPrefix), node.routing().approved().stream())
+                node.routing().approved().stream()
                         .filter(network -> network.length() > 0)
                         .forEach(network -> tenantNetworks.add(Map.entry(network, tenant)));
             }
@@ -104,9 +104,6 @@ final class TenantIsolationChecker {
                 for (String tenant : addMember(token.id().text(), token.role(), labels, false)) {
                     if (token.name() != null) {
                         addMatch("node:" + token.name(), tenant);
-                    }
-                    if (token.address() != null) {
-                        tenantNetworks.add(Map.entry(token.address().toPrefix(), tenant));
                     }
                 }
             }
@@ -157,7 +154,6 @@ final class TenantIsolationChecker {
             return token.tags().size() > 1
                     || token.owner() != null
                     || token.role() != NodeRole.PEER
-                    || token.address() != null
                     || token.name() != null;
         }
         return command instanceof Command.SetPolicy set
@@ -201,8 +197,8 @@ final class TenantIsolationChecker {
             return tenantsBySelector.getOrDefault(selector.toString(), Collections.emptyNavigableSet()).stream();
         }
         Prefix range = selector.prefix();
-        // A node of any tenant can later be allocated an address in a range of a pool.
-        return range.length() < range.address().bits() && pools.stream().anyMatch(range::overlaps)
+        // A node of any tenant can later be allocated any address of a pool, even one that is in use now.
+        return pools.stream().anyMatch(range::overlaps)
                 ? tenants.stream()
                 : tenantNetworks.stream()
                         .filter(entry -> entry.getKey().overlaps(range))

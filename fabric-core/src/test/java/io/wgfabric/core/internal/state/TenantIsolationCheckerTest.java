@@ -93,6 +93,7 @@ class TenantIsolationCheckerTest {
         "tag:tenant:a, role:peer",
         "tag:box, tag:box",
         "node:node1, 10.0.0.2",
+        "tag:tenant:a, 10.0.0.9",
         "10.0.0.128/25, node:node2"
     })
     void ruleBetweenTenantsMustBeConfirmedOnce(String from, String to) {
@@ -134,6 +135,13 @@ class TenantIsolationCheckerTest {
         assertRejected("rule 4", namedToken(new NodeName("shared"), "tenant:a"));
         assertRejected("rule 5", new Command.ApproveRoutes(NodeId.of(1), List.of(subnet)));
         machine.commit(tag(1, "tenant:b"));
+    }
+
+    @Test
+    void newPoolCannotBringTenantsUnderARule() {
+        createTenants("a", "b");
+        machine.commit(addRule("*", "10.1.0.9", false));
+        assertRejected("rule 3", new Command.AddPool(Prefix.parse("10.1.0.0/24")));
     }
 
     @Test

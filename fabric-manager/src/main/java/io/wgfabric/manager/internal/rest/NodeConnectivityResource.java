@@ -88,6 +88,11 @@ final class NodeConnectivityResource {
             exchange.sendJson(200, ProbeResponse.NOT_RUN);
             return;
         }
+        if (!node.id().equals(peer.id()) && !context.netmaps().areConnected(view, node.id(), peer.id())) {
+            // The two have no tunnel, and the instruction would reveal the address of a hidden node.
+            exchange.sendJson(200, new ProbeResponse(false, null));
+            return;
+        }
         support.respondAsync(
                 exchange,
                 probes.probe(node.id(), peer.id(), peer.addresses().get(0)),

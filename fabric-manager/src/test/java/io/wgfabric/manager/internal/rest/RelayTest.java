@@ -170,13 +170,13 @@ class RelayTest extends ManagerTestBase {
     void hiddenNodesCannotReachEachOther() throws Exception {
         Client a = new Client("a", Transport.UDP);
         Client b = new Client("b", Transport.UDP);
+        a.sendAndAwait(b, "visible");
         var rule = new AccessRule(List.of(PolicySelector.ANY), List.of(PolicySelector.parse("role:manager")), null);
         manager.submit(new Command.SetPolicy(new AccessPolicy(null, List.of(rule), null)));
 
         a.send(b, "to b");
         b.sendAndAwait(b, "last");
-
-        assertEquals(List.of(b.id + " SPARE last"), b.received);
+        assertEquals(List.of(a.id + " SPARE visible", b.id + " SPARE last"), b.received);
     }
 
     @Test

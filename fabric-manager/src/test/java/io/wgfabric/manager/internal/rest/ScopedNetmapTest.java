@@ -37,6 +37,7 @@ import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
@@ -149,7 +150,7 @@ class ScopedNetmapTest extends ManagerTestBase {
                 .map(node -> switch (random.nextInt(16)) {
                     case 0 -> random.nextBoolean() ? "*" : "role:peer";
                     case 1, 2 -> "node:" + node.name();
-                    case 3 -> node.addresses().get(0).toString();
+                    case 3 -> random.nextBoolean() ? node.addresses().get(0).toString() : rangeOf(node);
                     case 4, 5, 6 -> ROUTED_HOSTS.get(random.nextInt(routedHosts));
                     case 7, 8 -> "user:" + randomName(random);
                     case 9, 10, 11 -> "group:" + randomName(random);
@@ -157,6 +158,13 @@ class ScopedNetmapTest extends ManagerTestBase {
                 })
                 .map(PolicySelector::parse)
                 .toList();
+    }
+
+    /** Returns the range of four addresses that contains the node's. */
+    private static String rangeOf(Node node) {
+        String address = node.addresses().get(0).toString();
+        int lastByte = address.lastIndexOf('.') + 1;
+        return address.substring(0, lastByte) + (Integer.parseInt(address.substring(lastByte)) & ~3) + "/30";
     }
 
     @Test
@@ -244,6 +252,8 @@ class ScopedNetmapTest extends ManagerTestBase {
             seen.append(client.send("GET", "/v1/" + path).body());
         }
 
+        var probe = manager.operatorClient().send("POST", "/v1/nodes/guest/probe", Map.of("peer", "payroll"));
+        assertEquals("{\"reachable\":false}", probe.body(), "the manager should answer without asking the guest");
         assertTrue(seen.indexOf("printer") >= 0, seen::toString);
         for (Object detail :
                 List.of(secret, hidden.name(), address, hidden.keys().main())) {
