@@ -278,6 +278,11 @@ public final class ControlPlaneClient implements AutoCloseable {
                     retryable = delivered ? e : retryable;
                     unreachable = e.after(unreachable);
                     canWaitLonger |= recordFailure(client, e);
+                    if (longRetry && e.isConnectFailure() && e.is(ApiProblemType.OVERLOADED)) {
+                        // The other managers are probably as busy, so the next one is tried only after the backoff.
+                        managers.demote(manager);
+                        break;
+                    }
                 }
             }
             if (retryable == null && canWaitLonger) {
@@ -289,14 +294,15 @@ public final class ControlPlaneClient implements AutoCloseable {
                 // The caller must not conclude that the request had no effect if any attempt may have had one.
                 throw unresolved != null && last.hadNoEffect() ? unresolved : last;
             }
-            sleep(retryDelay(retryable, backoff, Duration.ofNanos(deadline - System.nanoTime())));
+            sleep(retryDelay(retryable, backoff, longRetry, Duration.ofNanos(deadline - System.nanoTime())));
         }
     }
 
-    /** Backs off only from a manager that has too much to do. An election is over sooner than any {@code Retry-After}. */
-    private static Duration retryDelay(ControlPlaneException failure, Backoff backoff, Duration remaining) {
+    /** Honors {@code Retry-After} only if a manager has too much to do, because an election is over sooner. */
+    private static Duration retryDelay(
+            ControlPlaneException failure, Backoff backoff, boolean longRetry, Duration remaining) {
         if (!failure.isThrottled()) {
-            return RETRY_DELAY;
+            return longRetry ? backoff.next() : RETRY_DELAY;
         }
         Duration delay = Collections.min(List.of(backoff.next(failure), remaining));
         return Collections.max(List.of(delay, failure.retryAfter()));
