@@ -37,6 +37,9 @@ final class NodeExpiryController {
     /** When this manager became the Raft leader, according to {@link NodePresenceTracker#now}. */
     private @Nullable Instant leaderSince;
 
+    /** When the current iteration began. A pause of this process since then must not count as a node's silence. */
+    private Instant passStart = Instant.MIN;
+
     NodeExpiryController(CommandSubmitter submitter, NodePresenceTracker presence) {
         this.submitter = submitter;
         this.presence = presence;
@@ -49,8 +52,9 @@ final class NodeExpiryController {
 
     /** Starts a control loop iteration. Call it before reading the state, which then reflects completed commands. */
     void beginPass() {
+        passStart = presence.now();
         if (leaderSince == null) {
-            leaderSince = presence.now();
+            leaderSince = passStart;
         }
         pending.values().removeIf(command -> command.toCompletableFuture().isDone());
     }
@@ -106,15 +110,14 @@ final class NodeExpiryController {
      * Quarantined nodes are kept for an operator to inspect.
      */
     private void removeIfOffline(Node node, Instant leaderStart) {
-        Instant now = presence.now();
         if (node.isQuarantined()) {
-            lastQuarantined.put(node.id(), now);
+            lastQuarantined.put(node.id(), passStart);
             return;
         }
         Instant silentSince = Collections.max(List.of(
                 presence.silentSince(node.id()), leaderStart, lastQuarantined.getOrDefault(node.id(), leaderStart)));
         Duration grace = node.gracePeriod();
-        if (Duration.between(silentSince, now).compareTo(grace) >= 0
+        if (Duration.between(silentSince, passStart).compareTo(grace) >= 0
                 && presence.isSilent(node.id())
                 && !presence.mayBeShed(node.id())) {
             var unused = submitter.submit(

@@ -147,6 +147,20 @@ class NodeExpiryAndRotationTest {
     }
 
     @Test
+    void keepsEphemeralNodeWhileManagersShedConnections() {
+        joinEphemeral(null);
+        heartbeat();
+        for (long second = 0; second < 2 * GRACE.toSeconds(); second++) {
+            presence.recordOverload(/* shedding= */ true);
+            advance(Duration.ofSeconds(1));
+        }
+        assertTrue(isMember());
+
+        advance(Duration.ofMinutes(1));
+        assertFalse(isMember());
+    }
+
+    @Test
     void usesGracePeriodFromToken() {
         joinEphemeral(Duration.ofSeconds(30));
         heartbeat();
