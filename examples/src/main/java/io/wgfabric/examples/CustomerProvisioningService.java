@@ -64,7 +64,7 @@ final class CustomerProvisioningService {
         Optional.ofNullable(System.getenv("SHOP_POOLS"))
                 .map(pools -> Stream.of(pools.split(",", -1)).map(Prefix::parse).toList())
                 .ifPresent(builder::pools);
-        return System.getenv("SHOP_WITHOUT_HUB") == null ? builder.tunnel() : builder;
+        return System.getenv("SHOP_WITHOUT_TUNNEL") == null ? builder.tunnel() : builder;
     }
 
     static String requireEnv(String name) {

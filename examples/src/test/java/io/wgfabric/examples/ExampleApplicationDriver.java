@@ -37,7 +37,7 @@ record ExampleApplicationDriver(Class<?> application) {
 
     private List<String> frameworkEnvironment(Address self, boolean tunnels) {
         if (!isSpring()) {
-            return tunnels ? List.of() : List.of("SHOP_WITHOUT_HUB=1");
+            return tunnels ? List.of() : List.of("SHOP_WITHOUT_TUNNEL=1");
         }
         return List.of(
                 "SERVER_ADDRESS=" + self,
