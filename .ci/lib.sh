@@ -36,7 +36,7 @@ current_revision() {
 run_stage() {
   local stage=$1 log=$results/$1.log start=$SECONDS status=0 result revision run failed skipped
   local limit=$stage_limit_seconds
-  [ "$stage" != scale ] || limit=$scale_limit_seconds
+  case $stage in scale | agents-10000) limit=$scale_limit_seconds ;; esac
   revision=$(current_revision)
   echo "==> $stage: started (log: ${log#"$PWD"/})"
   timeout --kill-after 60 "$limit" .ci/stages "$stage" >"$log" 2>&1 </dev/null &

@@ -36,7 +36,8 @@ import tools.jackson.databind.JsonNode;
 
 /**
  * Load-tests three managers with many simulated agents. The agents join, receive changes, stay idle and reconnect after
- * manager crashes. The test fails on a retry storm, and if a manager takes an agent for offline. The results are written
+ * manager crashes. The test fails on a retry storm, and if a manager takes an agent for offline or needs more than
+ * 1 GiB of memory. The results are written
  * to {@code target/agents-COUNT/report.html}, even if it fails.
  *
  * <ul>
@@ -52,6 +53,7 @@ import tools.jackson.databind.JsonNode;
 @Tag("agents")
 final class AgentLoadTest {
     private static final int MAX_HANDSHAKES_PER_AGENT = 3;
+    private static final int MAX_MANAGER_MIB = 1_024;
     private static final int REMOVALS = 5;
 
     /** The time after a change in which agents still report it. */
@@ -201,7 +203,7 @@ final class AgentLoadTest {
         requireZero(
                 "duplicate addresses",
                 addresses.size() - addresses.stream().distinct().count());
-        for (String command : List.of("status", "node list")) {
+        for (String command : List.of("status", "node list", "doctor")) {
             Duration elapsed = Durations.measure(() -> cluster.manager().runCli((Object[]) command.split(" ", -1)));
             record("operator", "fabric " + command, (double) elapsed.toMillis(), "ms");
         }
@@ -210,7 +212,8 @@ final class AgentLoadTest {
     }
 
     /** Kills and immediately restarts managers. Then checks that a change reaches every agent. */
-    private void crash(String phase, List<NodeDriver> victims) {
+    private void crash(String phase, List<NodeDriver> victims) throws IOException {
+        checkPeakMemory("before the " + phase);
         List<NodeDriver> survivors = cluster.managers().stream()
                 .filter(manager -> !victims.contains(manager))
                 .toList();
@@ -236,7 +239,7 @@ final class AgentLoadTest {
         finishPhase(phase, handshakesBefore);
     }
 
-    /** Counts the handshakes until all agents are online. Some agents connect to their second manager only later. */
+    /** Counts the handshakes until all agents are online. */
     private void finishPhase(String phase, double handshakesBefore) {
         awaitOnline(phase);
         double perAgent = (handshakes(cluster.managers()) - handshakesBefore) / agentCount;
@@ -272,7 +275,18 @@ final class AgentLoadTest {
         requireZero(phase + ": most agents that a manager has taken for offline", offline);
     }
 
+    private void checkPeakMemory(String phase) throws IOException {
+        double peakMib = ResourceUsage.of(managerProcesses()).stream()
+                        .mapToLong(ResourceUsage::peakResidentKib)
+                        .max()
+                        .orElseThrow()
+                / 1024.0;
+        record(phase, "peak resident memory of a manager", peakMib, "MiB");
+        checks.add(() -> assertTrue(peakMib <= MAX_MANAGER_MIB, phase + ": a manager has used " + peakMib + " MiB"));
+    }
+
     private void reportTotals() throws IOException {
+        checkPeakMemory("at the end");
 
         requireZero("netmaps that failed verification", fleet.count(Counter.INVALID_NETMAPS));
         requireZero("rejected watch streams", fleet.count(Counter.STREAMS_REJECTED));

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.crypto.NativeCryptoInstaller;
 import io.wgfabric.protocol.internal.crypto.TlsContexts;
 import io.wgfabric.scale.report.LoadTestReport;
@@ -21,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import javax.net.ssl.SSLContext;
@@ -64,13 +66,14 @@ final class HandshakeOverloadTest {
             setCpus(ProcessHandle.current(), "1");
 
             // Warm up both sides.
+            checkService(fleet);
             var unused = measurePeak(node.tls(), server);
             double peak;
             double overloaded;
             var quota = new CpuQuota(manager);
             try (quota) {
                 peak = measurePeak(node.tls(), server);
-                overloaded = measureAtRate(node.tls(), server, OVERLOAD_FACTOR * peak);
+                overloaded = measureAtRate(node.tls(), server, OVERLOAD_FACTOR * peak, () -> checkService(fleet));
                 // The manager is faster by now, which must not flatter the result.
                 peak = Math.max(peak, measurePeak(node.tls(), server));
             }
@@ -79,14 +82,19 @@ final class HandshakeOverloadTest {
                     "Handshakes per second: %.0f at the peak, %.0f under overload (target: %.0f)%n",
                     peak, overloaded, 0.8 * peak);
             assertEquals(AGENTS, fleet.count(SimulatedAgent.Counter.STREAMS_OPENED));
-            assertEquals(
-                    AGENTS + 1,
-                    fleet.clusterStatus().path("nodes").path("online").asInt());
+
             assertTrue(overloaded >= 0.8 * peak, "the throughput has collapsed");
         } finally {
             setCpus(ProcessHandle.current(), "0-1023");
             threads.shutdownNow();
         }
+    }
+
+    /** Checks that an operator's change reaches every agent, and that the manager suspects none of them. */
+    private static void checkService(SimulatedAgentFleet fleet) {
+        var unused = fleet.measurePropagation("change", AGENTS, fleet::changeAllNetmaps);
+        assertEquals(
+                AGENTS + 1, fleet.clusterStatus().path("nodes").path("online").asInt());
     }
 
     private static void setCpus(ProcessHandle process, String cpus) {
@@ -105,19 +113,27 @@ final class HandshakeOverloadTest {
         return takeRateSince(start);
     }
 
-    private double measureAtRate(SSLContext tls, InetSocketAddress server, double perSecond) throws IOException {
+    /** Runs the check once the overload has lasted long enough to make a neglected agent suspect. */
+    private double measureAtRate(SSLContext tls, InetSocketAddress server, double perSecond, Runnable check)
+            throws IOException {
         Queue<PreparedHandshake> handshakes = new ArrayDeque<>();
         while (handshakes.size() < perSecond * (double) PHASE.toSeconds()) {
             handshakes.add(new PreparedHandshake(tls));
         }
         completed.reset();
+        var checked = CompletableFuture.runAsync(
+                check,
+                CompletableFuture.delayedExecutor(
+                        Timing.DEFAULT.suspectAfter().toSeconds(), TimeUnit.SECONDS, threads));
         long start = System.nanoTime();
         for (int i = 0; !handshakes.isEmpty(); i++) {
             LockSupport.parkNanos(start + (long) (i * 1e9 / perSecond) - System.nanoTime());
             var unused = connect(handshakes.remove(), server);
         }
         assertTrue(Durations.since(start).compareTo(PHASE.plusSeconds(1)) < 0, "the clients cannot reach the rate");
-        return takeRateSince(start);
+        double rate = takeRateSince(start);
+        checked.join();
+        return rate;
     }
 
     private CompletableFuture<Void> connect(PreparedHandshake handshake, InetSocketAddress server) {

@@ -78,6 +78,10 @@ final class LargeNetmapTest extends NamespaceTestBase {
                 * (total(monitor, process -> process.cpu().toMillis()) - cpuBefore)
                 / (double) IDLE_TIME.toMillis();
         double residentMib = total(monitor, ProcessResourceUsage::residentKib) / 1024.0;
+        for (String command : List.of("wg show all peers", "ss -Hua")) {
+            long lines = monitor.host().sh(command).lines().count();
+            assertTrue(lines <= 4 * SMALL_CLUSTER, () -> "'" + command + "' lists " + lines + " entries");
+        }
         List<String> firstPackets = new ArrayList<>();
         for (NodeDriver target : targets) {
             firstPackets.add(monitor.host()
@@ -134,6 +138,8 @@ final class LargeNetmapTest extends NamespaceTestBase {
                 .map(NodeDriver::v4)
                 .toList();
         assertTrue(receivesNetmapUpdate(List.of(monitor)));
+        String configured = monitor.host().sh("wg show all allowed-ips");
+        assertTrue(addresses.stream().noneMatch(address -> configured.contains(address + "/32")), configured);
         long before = echoReplies(monitor);
         long start = System.nanoTime();
         monitor.host().sh("fping -q -c3 -i1 \"$@\" || true", addresses);

@@ -10,22 +10,24 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** The total CPU time (10 ms resolution) and resident set size of a Linux process. */
-public record ResourceUsage(Duration cpuTime, long residentKib) {
-    private static final String RSS_PREFIX = "VmRSS:";
+/** The total CPU time (10 ms resolution) and the current and largest resident set size of a Linux process. */
+public record ResourceUsage(Duration cpuTime, long residentKib, long peakResidentKib) {
     private static final String TOTAL_PREFIX = "Total";
     private static final int JCMD_TIMEOUT_SECONDS = 30;
 
     /** Reads the current usage of a process, or throws if it has exited. */
     public static ResourceUsage of(ProcessHandle process) throws IOException {
-        Path status = Path.of("/proc", Long.toString(process.pid()), "status");
-        long resident = Files.readAllLines(status).stream()
-                .filter(line -> line.startsWith(RSS_PREFIX))
-                .mapToLong(line -> Long.parseLong(
-                        line.substring(RSS_PREFIX.length()).replace("kB", "").strip()))
+        List<String> status = Files.readAllLines(Path.of("/proc", Long.toString(process.pid()), "status"));
+        return new ResourceUsage(
+                process.info().totalCpuDuration().orElse(Duration.ZERO), kib(status, "VmRSS:"), kib(status, "VmHWM:"));
+    }
+
+    private static long kib(List<String> status, String field) throws IOException {
+        return status.stream()
+                .filter(line -> line.startsWith(field))
+                .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
                 .findFirst()
                 .orElseThrow(() -> new IOException("cannot read memory usage: process has exited"));
-        return new ResourceUsage(process.info().totalCpuDuration().orElse(Duration.ZERO), resident);
     }
 
     public static List<ResourceUsage> of(List<ProcessHandle> processes) throws IOException {

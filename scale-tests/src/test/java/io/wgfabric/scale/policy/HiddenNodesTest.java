@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.protocol.internal.access.ClusterServices;
 import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.internal.cluster.NodeDriver;
 import io.wgfabric.simulation.internal.machine.ContinuousPing;
@@ -44,6 +45,7 @@ final class HiddenNodesTest extends NamespaceTestBase {
             setPolicy(TENANT_RULE, "{from: ['tag:tenant:a'], to: [%s], ports: [tcp/443]}".formatted(payroll.v4()));
             guest.host().awaitPing(payroll.v4());
             assertTrue(knowledgeOf(guest).contains(payroll.name()));
+            assertEquals(2, resolve(guest, payroll).lines().count());
 
             setPolicy(TENANT_RULE);
             assertHidden(guest, payroll);
@@ -53,15 +55,37 @@ final class HiddenNodesTest extends NamespaceTestBase {
 
     private void assertHidden(NodeDriver observer, NodeDriver hidden) {
         String knowledge = knowledgeOf(observer);
-        Stream.concat(Stream.of(hidden.name(), hidden.v4().toString()), cluster.publicKeys(hidden).stream())
+        Stream.concat(
+                        Stream.of(
+                                hidden.name(),
+                                cluster.runCliJson("node", "show", hidden.name())
+                                        .path("id")
+                                        .asString(),
+                                hidden.v4().toString()),
+                        cluster.publicKeys(hidden).stream())
                 .forEach(detail -> assertFalse(knowledge.contains(detail), () -> detail + " in " + knowledge));
+        assertEquals("", resolve(observer, hidden));
         assertFalse(observer.reaches(hidden.v4()));
     }
 
-    /** Returns a node's stored netmap, host names, WireGuard peers and status. */
+    /** Returns the answers of a node's DNS server for the name and for the address of another node. */
+    private static String resolve(NodeDriver observer, NodeDriver target) {
+        return observer.host()
+                .sh(
+                        "dig +short -p$1 @$2 $3.fabric.internal -x $4",
+                        ClusterServices.DNS_PORT,
+                        observer.v4(),
+                        target.name(),
+                        target.v4());
+    }
+
+    /** Returns a node's data files, decoded netmap, host names, WireGuard peers and status. */
     private static String knowledgeOf(NodeDriver node) {
         String stored = TestFileUtils.read(node.host().dataDirectory().resolve("netmap.jws"), 0);
         String payload = new String(Base64.getUrlDecoder().decode(stored.split("\\.", -1)[1]), StandardCharsets.UTF_8);
-        return stored + payload + node.host().sh("cat /etc/hosts; wg show") + node.runCli("peer", "status");
+        return payload
+                + node.host()
+                        .sh("grep -rhI . $1 /etc/hosts; wg show", node.host().dataDirectory())
+                + node.runCli("peer", "status");
     }
 }
