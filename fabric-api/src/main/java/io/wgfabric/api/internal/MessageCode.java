@@ -396,8 +396,7 @@ public enum MessageCode {
     TENANT_RULE_REMOVED("this change would remove the rule that isolates %s; %s"),
     MEMBER_CONNECTS_TENANTS(
             "%s would connect tenants; a member can have only one 'tenant:' tag, and a hub or exit node none"),
-    RULE_CONNECTS_TENANTS(
-            "after this change, %s of the access policy would allow traffic between tenants"
+    RULE_CONNECTS_TENANTS("after this change, %s of the access policy would allow traffic between tenants"
             + " (an address of a pool can belong to any tenant); %s"),
     HINT_RESTRICT_RULE("restrict that rule first"),
     TENANT_EXISTS("the tenant already exists"),
