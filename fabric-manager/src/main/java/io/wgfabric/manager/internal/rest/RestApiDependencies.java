@@ -62,10 +62,13 @@ public record RestApiDependencies(
         return proxies.publicUrlOr(apiAddress()) + WebUiAssets.PATH;
     }
 
-    /** Compares the netmap version in a node's heartbeat with this manager's version. */
+    /**
+     * Compares the netmap version in a node's heartbeat with this manager's version. Any netmap that is as recent as the
+     * node's suffices, so that heartbeats do not make this manager sign each change of a burst separately.
+     */
     public void checkDrift(NodeId node, Heartbeat heartbeat, boolean direct) {
         FabricStateView view = fabric.view();
-        netmaps.at(view, node, StateVersion.NONE)
+        netmaps.atLeast(new StateVersion(heartbeat.epoch(), heartbeat.applied()), view, node)
                 .ifPresent(published ->
                         drift.onHeartbeat(node, heartbeat, direct, published, view.stateVersion(), presence.now()));
     }

@@ -5,6 +5,7 @@ import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
@@ -32,6 +33,9 @@ public final class PublishedNetmap {
 
     /** The most catch-up deltas that are cached. Nodes that lag have mostly missed the same changes. */
     private static final int MAX_CATCH_UP_DELTAS = 8;
+
+    /** The most members that a node is sent again, so that it can share a catch-up delta with other nodes. */
+    private static final int MAX_REDUNDANT_MEMBERS = 100;
 
     /**
      * A signed incremental netmap update, serialized for sending.
@@ -188,7 +192,26 @@ public final class PublishedNetmap {
         if (missed.size() < 2) {
             return missed.isEmpty() ? null : missed.get(0);
         }
-        return catchUp(new Origin(missed.get(0).previous(), null), () -> combine(missed));
+        return findCovering(missed)
+                .orElseGet(() -> catchUp(new Origin(missed.get(0).previous(), null), () -> combine(missed)));
+    }
+
+    /**
+     * Finds a delta that was signed for nodes that lag further, which applies to later netmaps as well. In a burst of joins,
+     * each new node has another revision, and would otherwise need a signature of its own.
+     */
+    private Optional<PublishedDelta> findCovering(List<PublishedDelta> missed) {
+        Revision start = missed.get(0).previous();
+        int maxMembers = MAX_REDUNDANT_MEMBERS
+                + missed.stream()
+                        .mapToInt(delta -> delta.content().changed().size())
+                        .sum();
+        return catchUpDeltas.values().stream()
+                // A delta between audiences spans no history, so it applies only to the netmap with that digest.
+                .filter(delta -> delta.baseDigest() == null)
+                .filter(delta -> !start.isBefore(delta.previous()) && !mayHideNodes(delta.content()))
+                .filter(delta -> delta.content().changed().size() <= maxMembers)
+                .min(Comparator.comparingInt(delta -> delta.line().length));
     }
 
     /**

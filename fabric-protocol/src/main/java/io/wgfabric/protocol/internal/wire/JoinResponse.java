@@ -8,10 +8,12 @@ import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.NodeState;
+import io.wgfabric.protocol.internal.codec.CompactJwsSerializer;
 import io.wgfabric.protocol.internal.crypto.CaCertificate;
 import io.wgfabric.protocol.internal.netmap.SignedNetmap;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.annotation.JsonSerialize;
 
 /**
  * The response to a successful join request.
@@ -31,7 +33,9 @@ public record JoinResponse(
         RegisteredNode node,
         Bytes certificate,
         List<CaCertificate> trustBundle,
-        @Nullable String netmap,
+
+        @JsonSerialize(using = CompactJwsSerializer.class) @Nullable String netmap,
+
         @Nullable List<String> deltas,
         @Nullable Bytes sealingKey,
         List<String> replication) {

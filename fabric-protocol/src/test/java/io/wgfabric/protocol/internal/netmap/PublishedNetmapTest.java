@@ -86,6 +86,29 @@ class PublishedNetmapTest {
     }
 
     @Test
+    void nodesThatLagByAFewMembersShareOneCatchUpDelta() {
+        PublishedNetmap published = PublishedNetmap.of(mesh(1, 400), SIGNER);
+        for (int revision = 2; revision <= 120; revision++) {
+            published = published.next(mesh(revision, 399 + revision), SIGNER);
+        }
+        VerifiedNetmap later = TestNetmaps.verifier()
+                .verify(PublishedNetmap.of(mesh(50, 449), SIGNER).signed(), 1);
+
+        var shared = Objects.requireNonNull(published.deltaSince(stateVersion(10)));
+
+        assertSame(shared, published.deltaSince(later.stateVersion()));
+        assertEquals(
+                published.netmap(),
+                TestNetmaps.verifier().applyDelta(later, shared.text(), 1).netmap());
+        assertEquals(
+                new Revision(9),
+                Objects.requireNonNull(published.deltaSince(stateVersion(9))).previous());
+        assertEquals(
+                new Revision(117),
+                Objects.requireNonNull(published.deltaSince(stateVersion(117))).previous());
+    }
+
+    @Test
     void newSignerStartsNewBase() {
         PublishedNetmap published = PublishedNetmap.of(mesh(1, 10), SIGNER).next(mesh(2, 11), SIGNER);
         NetmapSigner second = TestNetmaps.signer(TestNetmaps.CLUSTER, 2, TestNetmaps.CA);

@@ -38,6 +38,19 @@ public final class IdleNodeUpdateScheduler {
             this.untilNanos = untilNanos;
         }
 
+        /**
+         * Adopts the results of the preceding deferral if the changes since then can wait too. In a burst of joins, each new
+         * node has another netmap, and comparing all of them again after every join would be most of a manager's work.
+         */
+        private void continueFrom(Deferral preceding) {
+            deferrableChanges(preceding.latest, latest)
+                    .ifPresent(step -> preceding.changesByBase.forEach((base, earlier) -> earlier.ifPresent(changed -> {
+                        Set<NodeId> all = new HashSet<>(changed);
+                        all.addAll(step);
+                        changesByBase.put(base, Optional.of(all));
+                    })));
+        }
+
         public long untilNanos() {
             return untilNanos;
         }
@@ -59,6 +72,7 @@ public final class IdleNodeUpdateScheduler {
 
     private @Nullable Long joinDeliveredAt;
     private @Nullable Long waitingSince;
+    private @Nullable Deferral waiting;
 
     /** Returns how long the latest netmap can wait. If the result is empty, the caller must send it to all nodes. */
     public Optional<Deferral> defer(PublishedNetmap latest, long now) {
@@ -79,7 +93,12 @@ public final class IdleNodeUpdateScheduler {
             return deliver(latest);
         }
         waitingSince = since;
-        return Optional.of(new Deferral(latest, since + delay));
+        var deferral = new Deferral(latest, since + delay);
+        if (waiting != null) {
+            deferral.continueFrom(waiting);
+        }
+        waiting = deferral;
+        return Optional.of(deferral);
     }
 
     /** Returns the members that differ between two netmaps, or empty if any difference cannot wait. */
@@ -116,6 +135,7 @@ public final class IdleNodeUpdateScheduler {
     private Optional<Deferral> deliver(PublishedNetmap latest) {
         delivered = latest;
         waitingSince = null;
+        waiting = null;
         return Optional.empty();
     }
 }

@@ -2,13 +2,15 @@ package io.wgfabric.manager.internal.rest.watch;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.protocol.internal.codec.CompactJwsSerializer;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.netmap.NetmapFactory.Audience;
 import io.wgfabric.protocol.internal.netmap.PublishedNetmap;
 import io.wgfabric.protocol.internal.netmap.SignedNetmap;
-import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.annotation.JsonSerialize;
 
 /** The latest netmap of one audience, serialized once so that the same bytes can be streamed to each of its nodes. Thread-safe. */
 public final class NetmapUpdate {
@@ -34,7 +36,11 @@ public final class NetmapUpdate {
     record EncodedUpdate(byte[] bytes, WatchPosition position) {}
 
     /** A stream message that contains a full netmap and the deltas that follow it. */
-    private record FullNetmapMessage(String netmap, List<String> deltas) {}
+    private record FullNetmapMessage(
+            @JsonSerialize(using = CompactJwsSerializer.class)
+            String netmap,
+
+            List<String> deltas) {}
 
     private final Audience audience;
     private final PublishedNetmap published;
@@ -90,10 +96,10 @@ public final class NetmapUpdate {
                 line = full;
                 if (line == null) {
                     SignedNetmap signed = published.signed();
-                    String json =
-                            Json.mapper().writeValueAsString(new FullNetmapMessage(signed.base(), signed.deltas()));
-
-                    line = new EncodedUpdate((json + "\n").getBytes(StandardCharsets.UTF_8), position());
+                    byte[] json = Json.write(new FullNetmapMessage(signed.base(), signed.deltas()));
+                    byte[] terminated = Arrays.copyOf(json, json.length + 1);
+                    terminated[json.length] = '\n';
+                    line = new EncodedUpdate(terminated, position());
                     full = published.isShared() ? line : null;
                 }
             }

@@ -123,6 +123,20 @@ class IdleNodeUpdateSchedulerTest {
         assertEquals(Optional.of(15 * SECOND), publishAt(5).map(Deferral::untilNanos));
     }
 
+    @Test
+    void nodeThatHasWaitedGetsAChangeOfItsOwnEntryAtOnce() {
+        assertEquals(Optional.empty(), joinAt(1, 300));
+        PublishedNetmap base = requireNonNull(published);
+        put(301, NodeRole.PEER, 0, null);
+        assertTrue(publishAt(2).orElseThrow().appliesTo(NodeId.of(7), base));
+
+        put(7, NodeRole.PEER, 0, Phase.REKEY_SPARE);
+        Deferral deferral = publishAt(3).orElseThrow();
+
+        assertFalse(deferral.appliesTo(NodeId.of(7), base));
+        assertTrue(deferral.appliesTo(NodeId.of(8), base));
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"removal", "new key"})
     void nodeThatAlreadyKnowsANewPeerGetsItsChangesAtOnce(String change) {
@@ -130,7 +144,8 @@ class IdleNodeUpdateSchedulerTest {
         PublishedNetmap withoutPeer = requireNonNull(published);
         assertEquals(Optional.of(11L), joinAt(2, 301));
         PublishedNetmap withPeer = requireNonNull(published);
-        assertEquals(Optional.of(11L), joinAt(3, 302));
+        put(302, NodeRole.PEER, 0, null);
+        assertTrue(publishAt(3).orElseThrow().appliesTo(NodeId.of(8), withPeer));
 
         if (change.equals("removal")) {
             members.remove(NodeId.of(301));
