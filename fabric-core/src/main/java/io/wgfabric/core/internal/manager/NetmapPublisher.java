@@ -66,7 +66,10 @@ public final class NetmapPublisher {
         return factory(view.stateVersion(), view).flatMap(factory -> publish(factory, node, nodeVersion));
     }
 
-    /** Returns a node's netmap at {@code minVersion} or later. Concurrent joins can thus share a cached netmap. */
+    /**
+     * Returns a node's netmap at {@code minVersion} or later, unless the view itself is older. Concurrent joins and heartbeats
+     * can thus share a cached netmap.
+     */
     public synchronized Optional<PublishedNetmap> atLeast(StateVersion minVersion, FabricStateView view, NodeId node) {
         return factory(minVersion, view)
                 .flatMap(factory -> publish(factory, node, StateVersion.NONE))
@@ -123,11 +126,15 @@ public final class NetmapPublisher {
         return caches.computeIfAbsent(audience, NetmapCache::new);
     }
 
-    /** Returns the factory, after advancing it to the view if it is older than {@code minVersion}. */
+    /**
+     * Returns the factory, after advancing it to the view if it is older than {@code minVersion}. It never goes back, although
+     * a caller's view can become outdated while the caller waits for the lock.
+     */
     private Optional<NetmapFactory> factory(StateVersion minVersion, FabricStateView view) {
         if (source == null) {
             source = view.cluster().isEmpty() ? null : new NetmapFactory(view);
-        } else if (source.stateVersion().isBefore(minVersion)) {
+        } else if (source.stateVersion().isBefore(minVersion)
+                && source.stateVersion().isBefore(view.stateVersion())) {
             source.advance(view);
         }
         return Optional.ofNullable(source);

@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.state.FabricStateView;
@@ -38,6 +39,7 @@ import io.wgfabric.protocol.internal.netmap.PublishedNetmap;
 import io.wgfabric.protocol.internal.netmap.SubnetRouteFilter;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -90,6 +92,18 @@ class HubAndSpokeNetmapTest {
 
     private Node node(long number) {
         return view().node(NodeId.of(number)).orElseThrow();
+    }
+
+    @Test
+    void callerWithOutdatedViewDoesNotUndoARemoval() {
+        FabricStateView outdated = view();
+        machine.commit(new Command.RemoveNode(NodeId.of(3), "gone"));
+        PublishedNetmap latest = netmapFor(1);
+
+        var claimed = new StateVersion(latest.stateVersion().epoch() + 1, Revision.ZERO);
+
+        assertEquals(Optional.empty(), publisher.atLeast(claimed, outdated, NodeId.of(3)));
+        assertEquals(Optional.of(latest), publisher.atLeast(claimed, outdated, NodeId.of(1)));
     }
 
     @Test
