@@ -130,6 +130,7 @@ public enum MessageCode {
     POOLS_OVERLAP("pools %s and %s overlap"),
     ADDRESS_RESERVED_FOR_OTHER_NODE(
             "address %s is reserved for node %s; release it first with 'fabric ipam release %s'"),
+    ADDRESS_OF_TOKEN_UNAVAILABLE("the token's address %s is in use or reserved; ask an operator for another token"),
     ADDRESS_IN_USE("address %s belongs to node %s; choose another"),
     NODE_HAS_RESERVATION("address %s is already reserved for node %s; release it first with 'fabric ipam release %s'"),
     RESERVATION_LIMIT_REACHED("the cluster has reached its limit of %s reserved addresses"),
@@ -243,7 +244,7 @@ public enum MessageCode {
     JOIN_SERVICES_INVALID("a manager must specify its API and Raft addresses, and other nodes must omit them"),
     MANAGER_LIMIT_REACHED("the cluster has reached its limit of %s managers; remove one first"),
     NODE_EXISTS("this node is already a member of the cluster"),
-    KEY_BELONGS_TO_NODE("this WireGuard key belongs to node %s; each node must generate its own keys"),
+    KEY_BELONGS_TO_NODE("this WireGuard key belongs to another node; each node must generate its own keys"),
     NODE_LIMIT_REACHED("the cluster has reached its limit of %s nodes"),
     ADDRESSES_EXHAUSTED("no %s address is free%s; add a pool with 'fabric ipam add-pool CIDR', or remove nodes"),
     NODE_NOT_FOUND("node %s not found; see 'fabric node list'"),

@@ -198,9 +198,8 @@ final class JoinHandler {
             return nameRejection;
         }
         for (InterfaceSlot interfaceSlot : InterfaceSlot.values()) {
-            NodeId holder = tx.ownerOf(keys.key(interfaceSlot));
-            if (holder != null) {
-                return rejected(node, Reason.KEY_TAKEN, MessageCode.KEY_BELONGS_TO_NODE, holder);
+            if (tx.ownerOf(keys.key(interfaceSlot)) != null) {
+                return rejected(node, Reason.KEY_TAKEN, MessageCode.KEY_BELONGS_TO_NODE);
             }
         }
         if (tx.nodes().size() >= ClusterLimits.MAX_NODES) {
@@ -224,9 +223,9 @@ final class JoinHandler {
                 continue;
             }
             if (token != null && fixed != null && fixed.isV4() == v4) {
-                Message error = tx.addresses.checkAvailable(fixed, name, token.id(), tx.time);
-                if (error != null) {
-                    return rejected(node, Reason.ADDRESS_TAKEN, error);
+                // The detailed reason would name a node that the policy may hide from this one.
+                if (tx.addresses.checkAvailable(fixed, name, token.id(), tx.time) != null) {
+                    return rejected(node, Reason.ADDRESS_TAKEN, MessageCode.ADDRESS_OF_TOKEN_UNAVAILABLE, fixed);
                 }
                 tx.addresses = tx.addresses.lease(fixed, node);
                 allocated.add(fixed);
