@@ -1,6 +1,7 @@
 package io.wgfabric.scale.agents;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.net.Endpoint;
@@ -113,11 +114,14 @@ final class HandshakeOverloadTest {
         return takeRateSince(start);
     }
 
-    /** Runs the check once the overload has lasted long enough to make a neglected agent suspect. */
+    /**
+     * Runs the check once the overload has lasted long enough to make a neglected agent suspect, and continues the overload
+     * until the check has passed.
+     */
     private double measureAtRate(SSLContext tls, InetSocketAddress server, double perSecond, Runnable check)
             throws IOException {
         Queue<PreparedHandshake> handshakes = new ArrayDeque<>();
-        while (handshakes.size() < perSecond * (double) PHASE.toSeconds()) {
+        while (handshakes.size() < 2 * perSecond * (double) PHASE.toSeconds()) {
             handshakes.add(new PreparedHandshake(tls));
         }
         completed.reset();
@@ -126,11 +130,14 @@ final class HandshakeOverloadTest {
                 CompletableFuture.delayedExecutor(
                         Timing.DEFAULT.suspectAfter().toSeconds(), TimeUnit.SECONDS, threads));
         long start = System.nanoTime();
-        for (int i = 0; !handshakes.isEmpty(); i++) {
-            LockSupport.parkNanos(start + (long) (i * 1e9 / perSecond) - System.nanoTime());
+        Duration due = Duration.ZERO;
+        while (due.compareTo(PHASE) < 0 || !checked.isDone()) {
+            assertFalse(handshakes.isEmpty(), "the manager does not serve its nodes during the overload");
+            LockSupport.parkNanos(due.minus(Durations.since(start)).toNanos());
+            due = due.plusNanos((long) (1e9 / perSecond));
             var unused = connect(handshakes.remove(), server);
         }
-        assertTrue(Durations.since(start).compareTo(PHASE.plusSeconds(1)) < 0, "the clients cannot reach the rate");
+        assertTrue(Durations.since(start).compareTo(due.plusSeconds(1)) < 0, "the clients cannot reach the rate");
         double rate = takeRateSince(start);
         checked.join();
         return rate;

@@ -161,6 +161,22 @@ class NodeExpiryAndRotationTest {
     }
 
     @Test
+    void pauseOfTheLeaderDuringAPassDoesNotRemoveEphemeralNode() {
+        joinEphemeral(null);
+        heartbeat();
+        var expiry = new NodeExpiryController(new CommandSubmitter(fabric, clock), presence);
+        expiry.beginPass();
+
+        now = now.plus(GRACE);
+        expiry.reconcile(fabric.view(), fabric.view().node(NODE).orElseThrow());
+        assertTrue(isMember());
+
+        expiry.beginPass();
+        expiry.reconcile(fabric.view(), fabric.view().node(NODE).orElseThrow());
+        assertFalse(isMember());
+    }
+
+    @Test
     void usesGracePeriodFromToken() {
         joinEphemeral(Duration.ofSeconds(30));
         heartbeat();
