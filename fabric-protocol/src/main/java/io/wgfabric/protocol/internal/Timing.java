@@ -64,6 +64,9 @@ public record Timing(
     /** The number of nodes from which idle ones are probed less often, and all report less often to a second manager. */
     public static final int LARGE_CLUSTER = 500;
 
+    /** The period in which each idle node of a large cluster takes its turn to report to a second manager. */
+    public static final Duration SPARSE_COPY_CYCLE = Duration.ofHours(1);
+
     private static final Duration MAX_RECONNECT_SPREAD = Duration.ofSeconds(80);
     private static final int SPARSE_FACTOR = 3;
     private static final int NODES_PER_SECOND_OF_SLACK = 250;

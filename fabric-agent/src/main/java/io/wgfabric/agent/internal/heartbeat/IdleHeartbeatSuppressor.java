@@ -15,8 +15,13 @@ public final class IdleHeartbeatSuppressor {
     /** Every Nth heartbeat is also sent to a second manager. The first might misreport this node's state. */
     private static final int COPY_PERIOD = 3;
 
-    /** A sparsely probed node sends copies in one of this many consecutive windows, which together last an hour. */
+    /** A sparsely probed node sends copies in one of this many windows of the {@link Timing#SPARSE_COPY_CYCLE}. */
     private static final int COPY_WINDOWS = 6;
+
+    /** The heartbeats in a window. It ignores the manager's timing, with which a manager could keep the window from coming. */
+    private static final long WINDOW_LENGTH = Timing.SPARSE_COPY_CYCLE.toSeconds()
+            / Timing.DEFAULT.heartbeatInterval().toSeconds()
+            / COPY_WINDOWS;
 
     /** Random, so that the nodes of a cluster take turns. */
     private final int copyWindow = ThreadLocalRandom.current().nextInt(COPY_WINDOWS);
@@ -68,7 +73,7 @@ public final class IdleHeartbeatSuppressor {
      * large cluster. A window spans two copies, because a manager reports only a mismatch that persists.
      */
     private boolean pausesCopies() {
-        return isSparse && count / (2 * idlePeriod()) % COPY_WINDOWS != copyWindow;
+        return isSparse && count / WINDOW_LENGTH % COPY_WINDOWS != copyWindow;
     }
 
     void setSparse(boolean sparse) {

@@ -6,6 +6,7 @@ import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.netmap.PublishedNetmap;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
+import io.wgfabric.protocol.internal.wire.KeepaliveMode;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -37,7 +38,7 @@ public final class OutdatedNetmapDetector {
     private record ReportSource(NodeId node, boolean direct) {}
 
     /** A difference between a node's netmap and the expected one. It is reported once it has persisted. */
-    private record Mismatch(Instant since, Instant lastSeen, String description, boolean reported) {}
+    private record Mismatch(Instant since, Instant trustedUntil, String description, boolean reported) {}
 
     private record PublishedVersion(StateVersion version, Instant since) {}
 
@@ -119,9 +120,9 @@ public final class OutdatedNetmapDetector {
         Optional<Bytes> expectedDigest =
                 upToDate ? Optional.of(digest) : sameEpoch ? published.digestAt(applied.revision()) : Optional.empty();
         if (expectedDigest.isPresent() && !expectedDigest.get().equals(digest)) {
-            recordMismatch(source, "its netmap at " + applied + " differs from this manager's", now);
+            recordMismatch(source, heartbeat, "its netmap at " + applied + " differs from this manager's", now);
         } else if (!upToDate && applied.isBefore(expected)) {
-            recordMismatch(source, "its netmap is at " + applied + " but should be at " + expected, now);
+            recordMismatch(source, heartbeat, "its netmap is at " + applied + " but should be at " + expected, now);
         } else if (expectedDigest.isPresent()) {
             Mismatch resolved = mismatches.remove(source);
             if (resolved != null && resolved.reported()) {
@@ -130,18 +131,20 @@ public final class OutdatedNetmapDetector {
             // A node that has moved to another manager may not report to this one for hours.
             mismatches.computeIfPresent(
                     new ReportSource(node, true),
-                    (key, mismatch) ->
-                            mismatch.lastSeen().plus(DIRECT_REPORT_LIFETIME).isAfter(now) ? mismatch : null);
+                    (key, mismatch) -> mismatch.trustedUntil().isAfter(now) ? mismatch : null);
         }
     }
 
-    private void recordMismatch(ReportSource source, String description, Instant now) {
+    private void recordMismatch(ReportSource source, Heartbeat heartbeat, String description, Instant now) {
+        // A sparsely probed node repeats its report only in its next turn.
+        Instant trustedUntil = now.plus(DIRECT_REPORT_LIFETIME)
+                .plus(heartbeat.keepaliveMode() == KeepaliveMode.SPARSE ? Timing.SPARSE_COPY_CYCLE : Duration.ZERO);
         Mismatch mismatch = mismatches.merge(
                 source,
-                new Mismatch(now, now, description, false),
-                (previous, ignored) -> new Mismatch(previous.since(), now, description, previous.reported()));
+                new Mismatch(now, trustedUntil, description, false),
+                (previous, ignored) -> new Mismatch(previous.since(), trustedUntil, description, previous.reported()));
         if (!mismatch.reported() && !mismatch.since().plus(gracePeriod).isAfter(now)) {
-            mismatches.put(source, new Mismatch(mismatch.since(), now, description, true));
+            mismatches.put(source, new Mismatch(mismatch.since(), trustedUntil, description, true));
             driftCount.increment();
             String message = "Node {0} has lacked the current network configuration for {2} s ({1});"
                     + " check for a connection problem or a compromised manager";

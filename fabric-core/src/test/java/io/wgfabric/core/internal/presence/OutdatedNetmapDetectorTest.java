@@ -11,6 +11,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.TrafficStats;
 import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
@@ -36,6 +37,7 @@ class OutdatedNetmapDetectorTest {
     private PublishedNetmap published = PublishedNetmap.of(netmap(1), signer);
     private Instant now = START;
     private long stateRevision = 1;
+    private boolean isSparse;
 
     private static NetmapSigner signer() {
         CertificateAuthority ca = CertificateAuthority.create(CLUSTER, KeyPairs.generateP256(), START);
@@ -62,6 +64,9 @@ class OutdatedNetmapDetectorTest {
         Revision revision = new Revision(applied);
         Heartbeat heartbeat = Heartbeat.builder(1, revision, revision, "1", "test")
                 .digest(digest)
+                .tunnels(List.of())
+                .traffic(new TrafficStats(null, null, 0, 0))
+                .sparseProbes(isSparse)
                 .build();
         Instant end = now.plus(period);
         while (now.isBefore(end)) {
@@ -111,6 +116,18 @@ class OutdatedNetmapDetectorTest {
         assertNotNull(detector.describe(NODE));
 
         sendHeartbeats(1, digest(1), false, halfLifetime);
+        assertNull(detector.describe(NODE));
+    }
+
+    @Test
+    void driftOfSparselyProbedNodeLastsUntilItsNextReport() {
+        isSparse = true;
+        sendHeartbeats(1, digest(9));
+
+        sendHeartbeats(1, digest(1), false, Timing.SPARSE_COPY_CYCLE);
+        assertNotNull(detector.describe(NODE));
+
+        sendHeartbeats(1, digest(1), false, OutdatedNetmapDetector.DIRECT_REPORT_LIFETIME);
         assertNull(detector.describe(NODE));
     }
 
