@@ -12,10 +12,13 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
+import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import javax.net.ssl.SSLContext;
@@ -25,6 +28,9 @@ import org.junit.jupiter.api.Test;
 class ControlPlaneClientTest {
     /** The length of the TLS record header that precedes a ClientHello. */
     private static final int TLS_HEADER_BYTES = 5;
+
+    /** The fatal TLS alert {@code user_canceled}, with which an overloaded manager refuses a connection. */
+    private static final byte[] OVERLOAD_ALERT = {21, 3, 3, 0, 2, 2, 90};
 
     private final List<Socket> connections = new ArrayList<>();
 
@@ -36,14 +42,24 @@ class ControlPlaneClientTest {
     }
 
     private static ServerSocket listen() throws IOException {
-        return new ServerSocket(0, 5, InetAddress.getLoopbackAddress());
+        return new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     }
 
-    /** Closes each connection during the TLS handshake, like a manager that is shutting down or overloaded. */
-    private static void hangUp(ServerSocket manager) {
+    /** Answers each ClientHello with the given bytes and closes the connection. Returns the count of connections. */
+    private static AtomicInteger refuseHandshakes(ServerSocket manager, byte[] response) {
+        AtomicInteger count = new AtomicInteger();
+        Thread server = new Thread(() -> refuseHandshakes(manager, response, count), "manager");
+        server.setDaemon(true);
+        server.start();
+        return count;
+    }
+
+    private static void refuseHandshakes(ServerSocket manager, byte[] response, AtomicInteger count) {
         while (!manager.isClosed()) {
             try (Socket connection = manager.accept()) {
                 var unused = connection.getInputStream().readNBytes(TLS_HEADER_BYTES);
+                count.incrementAndGet();
+                connection.getOutputStream().write(response);
                 connection.shutdownOutput();
                 connection.getInputStream().transferTo(OutputStream.nullOutputStream());
             } catch (IOException e) {
@@ -55,9 +71,7 @@ class ControlPlaneClientTest {
     @Test
     void connectionClosedDuringHandshakeIsUnreachableNotUntrusted() throws Exception {
         try (ServerSocket manager = listen()) {
-            Thread serverThread = new Thread(() -> hangUp(manager), "manager");
-            serverThread.setDaemon(true);
-            serverThread.start();
+            refuseHandshakes(manager, new byte[0]);
             String address = "127.0.0.1:" + manager.getLocalPort();
             ControlPlaneClient client = new ControlPlaneClient(SSLContext.getDefault(), List.of(address), null);
             ControlPlaneException thrown = assertThrows(
@@ -70,6 +84,47 @@ class ControlPlaneClientTest {
                             + " proxy in front of it cannot connect; try again, then check the logs of both",
                     thrown.getMessage());
         }
+    }
+
+    /** A backoff is random and can be almost zero, so the test needs several nodes to see at least one wait. */
+    @Test
+    void joinBacksOffFromOverloadedManagerBeforeItTriesTheNext() throws Exception {
+        try (ServerSocket first = listen();
+                ServerSocket second = listen()) {
+            AtomicInteger refusedByFirst = refuseHandshakes(first, OVERLOAD_ALERT);
+            AtomicInteger refusedBySecond = refuseHandshakes(second, OVERLOAD_ALERT);
+            List<Thread> nodes = new ArrayList<>();
+            for (int i = 0; i < 8; i++) {
+                nodes.add(startJoin(List.of(address(first), address(second))));
+            }
+            try {
+                await("nodes that wait without having tried the second manager")
+                        .until(() -> nodes.stream().allMatch(ControlPlaneClientTest::isBackingOff)
+                                && refusedByFirst.get() > refusedBySecond.get());
+                await("an attempt on the second manager").until(() -> refusedBySecond.get() > 0);
+            } finally {
+                for (Thread node : nodes) {
+                    node.interrupt();
+                    node.join();
+                }
+            }
+        }
+    }
+
+    private static Thread startJoin(List<String> managers) throws NoSuchAlgorithmException {
+        ControlPlaneClient client = new ControlPlaneClient(SSLContext.getDefault(), managers, null);
+        Thread node = new Thread(
+                () -> assertThrows(
+                        ControlPlaneException.class,
+                        () -> client.callWithLongRetry("POST", "/v1/join", "request", String.class, "join")),
+                "node");
+        node.start();
+        return node;
+    }
+
+    private static boolean isBackingOff(Thread node) {
+        return Arrays.stream(node.getStackTrace())
+                .anyMatch(frame -> frame.getMethodName().equals("sleep"));
     }
 
     private static String address(ServerSocket manager) {
