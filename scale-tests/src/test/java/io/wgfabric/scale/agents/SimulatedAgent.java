@@ -17,11 +17,8 @@ import io.wgfabric.protocol.internal.wire.ProbeMessages.ProbeInstruction;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -43,18 +40,13 @@ final class SimulatedAgent implements NetmapStreamClient.Listener {
         HEARTBEATS_LOST
     }
 
-    private static final ExecutorService HEARTBEAT_THREADS = Executors.newCachedThreadPool();
-
-    /** The resolution of the timers, so that those of many agents fire together. */
-    private static final int TIMER_MILLIS = 200;
-
-    private final ReentrantLock lock = new ReentrantLock();
     private final SimulatedNodeCredentials node;
     private final Consumer<Counter> counter;
     private final NetmapStreamClient watch;
     private final IdleHeartbeatSuppressor suppressor;
     private final HeartbeatSender sender;
     private final CompletableFuture<Long> firstStream = new CompletableFuture<>();
+    private final Semaphore newStreams = new Semaphore(0);
 
     private volatile NetmapVersion netmap;
     private volatile @Nullable VerifiedNetmap verified;
@@ -75,7 +67,7 @@ final class SimulatedAgent implements NetmapStreamClient.Listener {
     /** Starts the agent. The result is the {@link System#nanoTime} at which its first watch stream opened. */
     CompletableFuture<Long> start() {
         watch.start();
-        HEARTBEAT_THREADS.execute(this::runPeriodically);
+        new Thread(this::runHeartbeats, "heartbeat").start();
         return firstStream;
     }
 
@@ -86,41 +78,29 @@ final class SimulatedAgent implements NetmapStreamClient.Listener {
         return next.arrival();
     }
 
-    /** Most heartbeats are skipped. They are decided on the timer's thread, because waking another costs much more. */
-    private void runPeriodically() {
-        boolean isSkipped = false;
-        if (lock.tryLock()) {
-            try {
-                isSkipped =
-                        suppressor.trySkip(watch.currentStream(), node.client().clusterSize(), this::heartbeat);
-            } finally {
-                lock.unlock();
-            }
-        }
-        if (isSkipped) {
-            scheduleNext();
-        } else {
-            HEARTBEAT_THREADS.execute(() -> {
-                sendIf(() -> true);
-                scheduleNext();
-            });
-        }
-    }
-
-    private void scheduleNext() {
-        long delayMillis = watch.timing().heartbeatInterval().toMillis() - System.currentTimeMillis() % TIMER_MILLIS;
-        CompletableFuture.delayedExecutor(delayMillis, TimeUnit.MILLISECONDS, Runnable::run)
-                .execute(this::runPeriodically);
-    }
-
-    private void sendIf(BooleanSupplier isDue) {
-        lock.lock();
+    /**
+     * Sends heartbeats until the process exits. Like a real agent, each simulated one has a thread for that. A shared timer
+     * thread would get too little CPU time while thousands of agents reconnect, and would delay the heartbeats of all.
+     */
+    private void runHeartbeats() {
+        long dueNanos = System.nanoTime();
         try {
-            if (isDue.getAsBoolean()) {
-                sendHeartbeat();
+            while (true) {
+                boolean isDue;
+                if (newStreams.tryAcquire(dueNanos - System.nanoTime(), TimeUnit.NANOSECONDS)) {
+                    isDue = sender.isDueOnNewStream();
+                } else {
+                    dueNanos = System.nanoTime()
+                            + watch.timing().heartbeatInterval().toNanos();
+                    isDue = !suppressor.trySkip(
+                            watch.currentStream(), node.client().clusterSize(), this::heartbeat);
+                }
+                if (isDue) {
+                    sendHeartbeat();
+                }
             }
-        } finally {
-            lock.unlock();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
         }
     }
 
@@ -153,7 +133,7 @@ final class SimulatedAgent implements NetmapStreamClient.Listener {
     public void onOpen() {
         counter.accept(Counter.STREAMS_OPENED);
         firstStream.complete(System.nanoTime());
-        HEARTBEAT_THREADS.execute(() -> sendIf(sender::isDueOnNewStream));
+        newStreams.release();
     }
 
     @Override
