@@ -170,14 +170,7 @@ public final class RestFabricClient implements FabricClient {
 
     /** Lists the nodes that match a filter. */
     public ManagerResponse<List<NodeInfo>> findNodes(boolean includeRemoved, Predicate<NodeInfo> filter) {
-        try {
-            return list("/v1/nodes?all=" + includeRemoved, NodeInfo.class)
-                    .select(
-                            nodes -> nodes.asArray().removeIf(node -> !filter.test(decode(node, NodeInfo.class))),
-                            listOf(NodeInfo.class));
-        } catch (JacksonException e) {
-            throw unreadable(e);
-        }
+        return JsonResponse.filter(list("/v1/nodes?all=" + includeRemoved, NodeInfo.class), filter);
     }
 
     @Override
@@ -277,8 +270,7 @@ public final class RestFabricClient implements FabricClient {
 
     @Override
     public ManagerResponse<List<NodeInfo>> listDevices() {
-        return list("/v1/nodes", NodeInfo.class)
-                .select(nodes -> nodes.asArray().removeIf(node -> !node.has("device")), listOf(NodeInfo.class));
+        return JsonResponse.filter(list("/v1/nodes", NodeInfo.class), node -> node.device() != null);
     }
 
     @Override
