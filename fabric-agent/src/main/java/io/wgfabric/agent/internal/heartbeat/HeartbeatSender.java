@@ -49,9 +49,12 @@ public final class HeartbeatSender {
         boolean isLarge = client.clusterSize() >= Timing.LARGE_CLUSTER;
         boolean asksForSparse = isLarge && quiet;
         Heartbeat heartbeat = status.toBuilder().sparseProbes(asksForSparse).build();
-        ControlPlaneException outage = client.streamConnectFailure();
         // A router or replica that missed a few heartbeats would lose its traffic, and there are few of them.
         boolean canWait = heartbeat.forwarding() == null && !isReplica;
+        if (asksForSparse && canWait) {
+            client.awaitStreamAttempt();
+        }
+        ControlPlaneException outage = client.streamConnectFailure();
         if (outage != null && canWait) {
             throw outage;
         }

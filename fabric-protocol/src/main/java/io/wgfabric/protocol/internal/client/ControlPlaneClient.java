@@ -30,6 +30,7 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
@@ -81,6 +82,9 @@ public final class ControlPlaneClient implements AutoCloseable {
 
     /** Why the latest {@link #openStream} could not connect to any manager; null if it could. */
     private volatile @Nullable ControlPlaneException streamConnectFailure;
+
+    /** Held while {@link #openStream} runs. */
+    private final ReentrantLock streamAttempt = new ReentrantLock();
 
     private final AtomicInteger secondaryFailures = new AtomicInteger();
 
@@ -349,6 +353,30 @@ public final class ControlPlaneClient implements AutoCloseable {
      *     attempt waits 8 s for each)
      */
     public InputStream openStream(String path) {
+        streamAttempt.lock();
+        try {
+            return openStreamWithFailover(path);
+        } finally {
+            streamAttempt.unlock();
+        }
+    }
+
+    /**
+     * Waits until an {@link #openStream} that is in progress has succeeded or failed. A request that is sent before then
+     * cannot share the stream's connection, and costs a manager a second TLS handshake.
+     *
+     * @throws ControlPlaneException if the thread is interrupted
+     */
+    public void awaitStreamAttempt() {
+        try {
+            streamAttempt.lockInterruptibly();
+            streamAttempt.unlock();
+        } catch (InterruptedException e) {
+            throw interrupted(e);
+        }
+    }
+
+    private InputStream openStreamWithFailover(String path) {
         boolean longTimeout = isSlow() || isLargeCluster();
         while (true) {
             boolean wasShed = false;
