@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * deadline is the lifetime of that session.
  *
  * <p>A node that misses its deadline while a manager is overloaded or paused stays suspect until it has had time to
- * reconnect.
+ * reconnect. In a large cluster, the same applies after a manager has failed.
  */
 public final class NodePresenceTracker {
 
@@ -141,6 +141,7 @@ public final class NodePresenceTracker {
     private final Instant startedAt;
     private volatile boolean receivedGossip;
     private volatile int clusterSize;
+    private volatile Instant managerLostAt = Instant.MIN;
     private final OverloadWindow overloads = new OverloadWindow();
     private final OverloadWindow pauses = new OverloadWindow();
     private final AtomicBoolean hasUnsharedOverload = new AtomicBoolean();
@@ -208,21 +209,27 @@ public final class NodePresenceTracker {
     }
 
     /**
-     * Waits longer for the silent nodes if this one returns after its deadline. After a restart, that shows that nodes are
-     * still reconnecting, even if no handshake has to wait. Each node counts once, so none can hide failures for long.
+     * Waits longer for the silent nodes if this one returns after its deadline. That shows that nodes are still reconnecting,
+     * even if no handshake has to wait. Only a node's first return after a restart or the loss of a manager counts, so none
+     * can hide failures for long.
      */
-    private void recordFirstHeartbeat(Instant deadline) {
-        Instant now = clock.instant();
-        if (now.isAfter(deadline) && overloads.covers(deadline, now)) {
-            extendOverload(now, /* shedding= */ false);
+    private void recordReturn(NodeId node, Instant at) {
+        Instant silentSince = missingSince.remove(node);
+        LastHeartbeat last = heartbeats.get(node);
+        if (last != null && last.at().isBefore(managerLostAt) && at.isAfter(managerLostAt)) {
+            silentSince = last.at();
+        }
+        if (silentSince != null) {
+            Instant deadline = silentSince.plus(deadline(node));
+            Instant now = clock.instant();
+            if (now.isAfter(deadline) && overloads.covers(deadline, now)) {
+                extendOverload(now, /* shedding= */ false);
+            }
         }
     }
 
     private LastHeartbeat merge(NodeId node, LastHeartbeat latest) {
-        Instant missing = missingSince.remove(node);
-        if (missing != null) {
-            recordFirstHeartbeat(missing.plus(deadline(node)));
-        }
+        recordReturn(node, latest.at());
         if (latest.heartbeat().hasOnlyIdleTunnels()) {
             pairs.clear(node, latest.at());
         }
@@ -351,6 +358,19 @@ public final class NodePresenceTracker {
         overloads.extend(
                 startedAt.plus(timing.offlineAfter()),
                 now.plus(timing.offlineAfter()).plus(Timing.reconnectSpread(clusterSize)));
+    }
+
+    /**
+     * Gives the nodes of a manager that has failed the time to reconnect to the others. The deadlines of a small cluster
+     * already allow for that, but thousands of nodes spread their attempts over a longer time.
+     */
+    public void recordManagerLoss() {
+        if (clusterSize >= Timing.LARGE_CLUSTER) {
+            Instant now = clock.instant();
+            managerLostAt = now;
+            overloads.extend(
+                    now, now.plus(timing.longestDeadline(clusterSize)).plus(Timing.reconnectSpread(clusterSize)));
+        }
     }
 
     /** Extends the deadlines by the {@link Timing#slack} with which the agents wait for their manager. */

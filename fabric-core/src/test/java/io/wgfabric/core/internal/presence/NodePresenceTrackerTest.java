@@ -391,6 +391,36 @@ class NodePresenceTrackerTest {
     }
 
     @Test
+    void largeClusterWaitsWhileNodesOfLostManagerAreStillReturning() {
+        presence.setClusterSize(10_000);
+        for (int id = 1; id <= 4; id++) {
+            presence.recordHeartbeat(NodeId.of(id), heartbeat(1));
+        }
+        now = now.plusSeconds(1);
+        presence.recordManagerLoss();
+        now = now.plusSeconds(60);
+        for (int id = 2; id <= 4; id++) {
+            now = now.plusSeconds(70);
+            assertEquals(Status.SUSPECT, presence.status(NODE));
+            presence.recordHeartbeat(NodeId.of(id), heartbeat(1));
+        }
+
+        now = now.plusSeconds(70);
+        presence.recordHeartbeat(NodeId.of(2), heartbeat(1));
+        now = now.plusSeconds(15);
+        assertEquals(Status.OFFLINE, presence.status(NODE), "a second return should not extend the wait");
+    }
+
+    @Test
+    void lostManagerDoesNotDelayDetectionInSmallCluster() {
+        presence.setClusterSize(30);
+        presence.recordHeartbeat(NODE, heartbeat(1));
+        presence.recordManagerLoss();
+        now = now.plus(Timing.DEFAULT.offlineAfter());
+        assertEquals(Status.OFFLINE, presence.status(NODE));
+    }
+
+    @Test
     void pausedManagerWaitsForPendingHeartbeats() {
         presence.recordHeartbeat(NODE, heartbeat(1));
         now = now.plusSeconds(30);

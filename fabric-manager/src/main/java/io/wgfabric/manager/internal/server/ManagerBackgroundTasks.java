@@ -30,6 +30,7 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.UUID;
 import java.util.concurrent.Executors;
@@ -85,6 +86,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
 
     private @Nullable TrustBundle savedTrustBundle;
     private long driftChecks;
+    private Set<String> connectedManagers = Set.of();
 
     // The remaining fields are accessed only by checkMembership.
     private boolean stopping;
@@ -149,6 +151,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
         schedule(
                 CHECK_INTERVAL,
                 this::checkDrift,
+                this::checkForLostManager,
                 () -> sealingKeyUpdater.refresh(fabric.view()),
                 () -> certificateRenewer.renewIfNeeded(fabric.view(), context.keyring()),
                 this::saveActiveCa);
@@ -234,6 +237,14 @@ final class ManagerBackgroundTasks implements AutoCloseable {
                         .ifPresent(report -> context.checkDrift(node.id(), report.heartbeat(), false));
             }
         }
+    }
+
+    private void checkForLostManager() {
+        Set<String> connected = context.fabric().log().status().connected();
+        if (!connected.containsAll(connectedManagers)) {
+            context.presence().recordManagerLoss();
+        }
+        connectedManagers = connected;
     }
 
     private void checkMembership() {
