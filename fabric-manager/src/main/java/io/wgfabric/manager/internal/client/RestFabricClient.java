@@ -270,7 +270,8 @@ public final class RestFabricClient implements FabricClient {
 
     @Override
     public ManagerResponse<List<NodeInfo>> listDevices() {
-        return JsonResponse.filter(list("/v1/nodes", NodeInfo.class), node -> node.device() != null);
+        return list("/v1/nodes", NodeInfo.class)
+                .select(nodes -> nodes.asArray().removeIf(node -> !node.has("device")), listOf(NodeInfo.class));
     }
 
     @Override
