@@ -49,14 +49,16 @@ public final class HeartbeatSender {
         boolean isLarge = client.clusterSize() >= Timing.LARGE_CLUSTER;
         boolean asksForSparse = isLarge && quiet;
         Heartbeat heartbeat = status.toBuilder().sparseProbes(asksForSparse).build();
+        ControlPlaneException outage = client.streamConnectFailure();
         // A router or replica that missed a few heartbeats would lose its traffic, and there are few of them.
         boolean canWait = heartbeat.forwarding() == null && !isReplica;
-        if (asksForSparse && canWait) {
-            client.awaitStreamAttempt();
-        }
-        ControlPlaneException outage = client.streamConnectFailure();
         if (outage != null && canWait) {
             throw outage;
+        }
+        // Only a sparsely probed node has a deadline that outlasts an attempt. It sends a heartbeat once the stream is
+        // open.
+        if (asksForSparse && canWait && suppressor.isSparse()) {
+            client.requireNoStreamAttempt();
         }
         Duration timeout = Timing.RESPONSE_TIMEOUT.plus(canWait ? Timing.slack(client.clusterSize()) : Duration.ZERO);
         // Only the manager that serves the stream can let this node go idle.

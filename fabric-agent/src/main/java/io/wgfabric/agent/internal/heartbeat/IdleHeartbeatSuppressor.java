@@ -76,6 +76,10 @@ public final class IdleHeartbeatSuppressor {
         return isSparse && count / WINDOW_LENGTH % COPY_WINDOWS != copyWindow;
     }
 
+    boolean isSparse() {
+        return isSparse;
+    }
+
     void setSparse(boolean sparse) {
         isSparse = sparse;
     }

@@ -1,8 +1,8 @@
 package io.wgfabric.agent.internal.heartbeat;
 
-import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.protocol.internal.Timing;
@@ -13,41 +13,38 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.List;
-import java.util.concurrent.FutureTask;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.function.Executable;
 
 class HeartbeatSenderTest {
     private static final Heartbeat STATUS = Heartbeat.builder(1, new Revision(1), new Revision(1), "0", "kernel")
             .build();
 
-    /** A heartbeat that opened a connection of its own would fail with another exception than the stream. */
     @Test
-    void idleNodeOfLargeClusterOpensNoSecondConnectionWhileItsStreamConnects() throws Exception {
-        var manager = new ServerSocket(0, 5, InetAddress.getLoopbackAddress());
-        try (manager;
+    void sparselyProbedNodeSendsItsHeartbeatOnlyAfterItsStreamHasConnected() throws Exception {
+        try (var manager = new ServerSocket(0, 5, InetAddress.getLoopbackAddress());
                 var client = new ControlPlaneClient(
                         SSLContext.getDefault(), List.of("127.0.0.1:" + manager.getLocalPort()), null)) {
+            manager.setSoTimeout(30_000);
             client.setClusterSize(Timing.LARGE_CLUSTER);
-            var sender = new HeartbeatSender(client, new IdleHeartbeatSuppressor(() -> Timing.DEFAULT));
-            var stream = failureOf(() -> client.openStream("/v1/watch"));
-            var heartbeat = failureOf(() -> sender.send(STATUS, 0, STATUS, /* quiet= */ true));
-            var heartbeatThread = new Thread(heartbeat, "heartbeat");
+            var suppressor = new IdleHeartbeatSuppressor(() -> Timing.DEFAULT);
+            suppressor.setSparse(true);
+            var sender = new HeartbeatSender(client, suppressor);
+            var watch = new Thread(
+                    () -> assertThrows(ControlPlaneException.class, () -> client.openStream("/v1/watch")), "watch");
 
-            new Thread(stream, "watch").start();
+            watch.start();
             Socket unansweredHandshake = manager.accept();
-            try (unansweredHandshake;
-                    manager) {
-                heartbeatThread.start();
-                await().until(() -> heartbeatThread.getState() == Thread.State.WAITING);
+            try (unansweredHandshake) {
+                var failure = assertThrows(
+                        ControlPlaneException.class, () -> sender.send(STATUS, 0, STATUS, /* quiet= */ true));
+
+                assertEquals("still connecting to a manager", failure.getMessage());
+                assertTrue(sender.isDueOnNewStream());
+            } finally {
+                watch.interrupt();
+                watch.join();
             }
-
-            assertSame(stream.get(), heartbeat.get());
         }
-    }
-
-    private static FutureTask<ControlPlaneException> failureOf(Executable request) {
-        return new FutureTask<>(() -> assertThrows(ControlPlaneException.class, request));
     }
 }

@@ -30,7 +30,6 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
@@ -83,8 +82,8 @@ public final class ControlPlaneClient implements AutoCloseable {
     /** Why the latest {@link #openStream} could not connect to any manager; null if it could. */
     private volatile @Nullable ControlPlaneException streamConnectFailure;
 
-    /** Held while {@link #openStream} runs. */
-    private final ReentrantLock streamAttempt = new ReentrantLock();
+    /** The number of {@link #openStream} calls that are in progress. */
+    private final AtomicInteger streamAttempts = new AtomicInteger();
 
     private final AtomicInteger secondaryFailures = new AtomicInteger();
 
@@ -353,26 +352,24 @@ public final class ControlPlaneClient implements AutoCloseable {
      *     attempt waits 8 s for each)
      */
     public InputStream openStream(String path) {
-        streamAttempt.lock();
+        streamAttempts.incrementAndGet();
         try {
             return openStreamWithFailover(path);
         } finally {
-            streamAttempt.unlock();
+            streamAttempts.decrementAndGet();
         }
     }
 
     /**
-     * Waits until an {@link #openStream} that is in progress has succeeded or failed. A request that is sent before then
-     * cannot share the stream's connection, and costs a manager a second TLS handshake.
+     * Checks that no {@link #openStream} is in progress. A request that is sent meanwhile cannot share the stream's
+     * connection, and costs a manager a second TLS handshake.
      *
-     * @throws ControlPlaneException if the thread is interrupted
+     * @throws ControlPlaneException if one is in progress
      */
-    public void awaitStreamAttempt() {
-        try {
-            streamAttempt.lockInterruptibly();
-            streamAttempt.unlock();
-        } catch (InterruptedException e) {
-            throw interrupted(e);
+    public void requireNoStreamAttempt() {
+        if (streamAttempts.get() > 0) {
+            throw new ControlPlaneException(
+                    ControlPlaneException.UNREACHABLE, "unreachable", "still connecting to a manager");
         }
     }
 
