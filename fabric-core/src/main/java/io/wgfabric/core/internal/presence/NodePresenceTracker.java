@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * deadline is the lifetime of that session.
  *
  * <p>A node that misses its deadline while a manager is overloaded or paused stays suspect until it has had time to
- * reconnect. In a large cluster, the same applies after a manager has failed.
+ * reconnect. In a large cluster, so does a node whose manager has failed.
  */
 public final class NodePresenceTracker {
 
@@ -141,9 +141,9 @@ public final class NodePresenceTracker {
     private final Instant startedAt;
     private volatile boolean receivedGossip;
     private volatile int clusterSize;
-    private volatile Instant managerLostAt = Instant.MIN;
     private final OverloadWindow overloads = new OverloadWindow();
     private final OverloadWindow pauses = new OverloadWindow();
+    private final ManagerLosses losses = new ManagerLosses();
     private final AtomicBoolean hasUnsharedOverload = new AtomicBoolean();
     private final AtomicBoolean hasUnsharedShedding = new AtomicBoolean();
 
@@ -209,27 +209,33 @@ public final class NodePresenceTracker {
     }
 
     /**
-     * Waits longer for the silent nodes if this one returns after its deadline. That shows that nodes are still reconnecting,
-     * even if no handshake has to wait. Only a node's first return after a restart or the loss of a manager counts, so none
-     * can hide failures for long.
+     * Waits longer for the silent nodes if this one returns after its deadline. After a restart, that shows that nodes are
+     * still reconnecting, even if no handshake has to wait. Each node counts once, so none can hide failures for long.
      */
-    private void recordReturn(NodeId node, Instant at) {
-        Instant silentSince = missingSince.remove(node);
-        LastHeartbeat last = heartbeats.get(node);
-        if (last != null && last.at().isBefore(managerLostAt) && at.isAfter(managerLostAt)) {
-            silentSince = last.at();
-        }
-        if (silentSince != null) {
-            Instant deadline = silentSince.plus(deadline(node));
-            Instant now = clock.instant();
-            if (now.isAfter(deadline) && overloads.covers(deadline, now)) {
-                extendOverload(now, /* shedding= */ false);
-            }
+    private void recordFirstHeartbeat(Instant deadline) {
+        Instant now = clock.instant();
+        if (now.isAfter(deadline) && overloads.covers(deadline, now)) {
+            extendOverload(now, /* shedding= */ false);
         }
     }
 
+    /** Applies the same rule to the nodes of a manager that has failed. */
+    private void recordReturn(NodeId node, LastHeartbeat last) {
+        losses.windowOf(node, last).ifPresent(window -> {
+            Instant now = clock.instant();
+            Instant deadline = last.at().plus(deadline(node));
+            if (now.isAfter(deadline) && window.covers(deadline, now)) {
+                window.extend(now, now.plus(reconnectTime()));
+            }
+        });
+    }
+
     private LastHeartbeat merge(NodeId node, LastHeartbeat latest) {
-        recordReturn(node, latest.at());
+        last(node).filter(last -> latest.at().isAfter(last.at())).ifPresent(last -> recordReturn(node, last));
+        Instant missing = missingSince.remove(node);
+        if (missing != null) {
+            recordFirstHeartbeat(missing.plus(deadline(node)));
+        }
         if (latest.heartbeat().hasOnlyIdleTunnels()) {
             pairs.clear(node, latest.at());
         }
@@ -327,8 +333,16 @@ public final class NodePresenceTracker {
         // A needless failover does less harm than a late one, so an overload does not delay it.
         boolean canFailOver =
                 last(node).filter(last -> last.heartbeat().canFailOver()).isPresent();
-        boolean isExcused = pauses.covers(deadline, now) || (!canFailOver && overloads.covers(deadline, now));
+        boolean isExcused = pauses.covers(deadline, now) || (!canFailOver && mayBeReconnecting(node, deadline, now));
         return !isExcused || !now.isBefore(since.plus(Timing.maxExcusedSilence(clusterSize)));
+    }
+
+    private boolean mayBeReconnecting(NodeId node, Instant deadline, Instant now) {
+        return overloads.covers(deadline, now)
+                || last(node)
+                        .flatMap(last -> losses.windowOf(node, last))
+                        .filter(window -> window.covers(deadline, now))
+                        .isPresent();
     }
 
     /** Returns whether a continuing overload may still explain why a node is silent, so that it must not be removed. */
@@ -351,26 +365,42 @@ public final class NodePresenceTracker {
         hasUnsharedOverload.set(true);
     }
 
-    /** Gives the nodes the time to reconnect for which they back off if all managers have been down. */
-    public void recordStart(int nodes) {
+    /**
+     * Gives the nodes the time to reconnect for which they back off if all managers have been down. If only this one was down,
+     * the others tell it which nodes it had, and it waits for those as they do.
+     *
+     * @param self the Raft member ID of this manager
+     */
+    public void recordStart(String self, int nodes) {
         clusterSize = nodes;
         Instant now = clock.instant();
         overloads.extend(
                 startedAt.plus(timing.offlineAfter()),
                 now.plus(timing.offlineAfter()).plus(Timing.reconnectSpread(clusterSize)));
+        recordManagerLoss(self, now.minus(Timing.maxExcusedSilence(clusterSize)));
     }
 
     /**
      * Gives the nodes of a manager that has failed the time to reconnect to the others. The deadlines of a small cluster
      * already allow for that, but thousands of nodes spread their attempts over a longer time.
+     *
+     * @param manager its Raft member ID
      */
-    public void recordManagerLoss() {
+    public void recordManagerLoss(String manager) {
+        recordManagerLoss(manager, clock.instant());
+    }
+
+    private void recordManagerLoss(String manager, Instant earliestDeadline) {
         if (clusterSize >= Timing.LARGE_CLUSTER) {
             Instant now = clock.instant();
-            managerLostAt = now;
-            overloads.extend(
-                    now, now.plus(timing.longestDeadline(clusterSize)).plus(Timing.reconnectSpread(clusterSize)));
+            Instant until = now.plus(timing.longestDeadline(clusterSize)).plus(reconnectTime());
+            losses.record(manager, now, earliestDeadline, until);
         }
+    }
+
+    /** Returns the time in which a node that no manager has refused reconnects and sends a heartbeat. */
+    private Duration reconnectTime() {
+        return Timing.reconnectSpread(clusterSize).plus(timing.heartbeatInterval());
     }
 
     /** Extends the deadlines by the {@link Timing#slack} with which the agents wait for their manager. */
@@ -379,9 +409,7 @@ public final class NodePresenceTracker {
     }
 
     private void extendOverload(Instant now, boolean shedding) {
-        Duration backoff = shedding
-                ? Timing.maxRetryDelay(clusterSize).plus(timing.offlineAfter())
-                : Timing.reconnectSpread(clusterSize).plus(timing.heartbeatInterval());
+        Duration backoff = shedding ? Timing.maxRetryDelay(clusterSize).plus(timing.offlineAfter()) : reconnectTime();
         overloads.extend(now, now.plus(backoff));
     }
 
@@ -390,8 +418,7 @@ public final class NodePresenceTracker {
         Instant now = clock.instant();
         pauses.extend(now.minus(pause), now.plus(timing.heartbeatInterval()));
         // Agents that have lost their streams meanwhile are backing off.
-        overloads.extend(
-                now.minus(pause), now.plus(timing.heartbeatInterval()).plus(Timing.reconnectSpread(clusterSize)));
+        overloads.extend(now.minus(pause), now.plus(reconnectTime()));
     }
 
     /**
@@ -450,6 +477,7 @@ public final class NodePresenceTracker {
             pairs.removeAll(departed);
         }
         confirmations.expire(clock.instant());
+        losses.expire(clock.instant());
     }
 
     /**

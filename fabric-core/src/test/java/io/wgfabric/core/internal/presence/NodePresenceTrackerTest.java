@@ -368,7 +368,7 @@ class NodePresenceTrackerTest {
 
     @Test
     void restartedManagerWaitsWhileOtherNodesAreStillReturning() {
-        presence.recordStart(10_000);
+        presence.recordStart("m1", 10_000);
         for (int id = 1; id <= 6; id++) {
             assertEquals(Status.SUSPECT, presence.status(NodeId.of(id)));
         }
@@ -390,32 +390,76 @@ class NodePresenceTrackerTest {
         assertEquals(Status.OFFLINE, presence.status(NODE));
     }
 
+    /** Records heartbeats that another manager has received and shared, a second ago. */
+    private void receiveVia(String manager, NodePresenceTracker receiver, int... nodes) {
+        var sender = new NodePresenceTracker(clock, Timing.DEFAULT);
+        for (int node : nodes) {
+            sender.recordHeartbeat(NodeId.of(node), heartbeat(1));
+        }
+        sender.gossip(ReplicatedLogStub.create(datagram -> receiver.onGossip(manager, datagram)));
+        now = now.plusSeconds(1);
+    }
+
     @Test
     void largeClusterWaitsWhileNodesOfLostManagerAreStillReturning() {
         presence.setClusterSize(10_000);
-        for (int id = 1; id <= 4; id++) {
-            presence.recordHeartbeat(NodeId.of(id), heartbeat(1));
-        }
-        now = now.plusSeconds(1);
-        presence.recordManagerLoss();
+        receiveVia("m2", presence, 1, 2, 3, 4);
+        presence.recordManagerLoss("m2");
         now = now.plusSeconds(60);
         for (int id = 2; id <= 4; id++) {
             now = now.plusSeconds(70);
             assertEquals(Status.SUSPECT, presence.status(NODE));
-            presence.recordHeartbeat(NodeId.of(id), heartbeat(1));
+            receiveVia("m2", presence, id);
         }
 
         now = now.plusSeconds(70);
-        presence.recordHeartbeat(NodeId.of(2), heartbeat(1));
+        receiveVia("m2", presence, 2);
         now = now.plusSeconds(15);
         assertEquals(Status.OFFLINE, presence.status(NODE), "a second return should not extend the wait");
     }
 
     @Test
+    void lostManagerExcusesNeitherItselfNorNodesOfOtherManagers() {
+        NodeId manager = NodeId.of(2);
+        presence.setClusterSize(10_000);
+        receiveVia(manager.text(), presence, 1, 2);
+        receiveVia("m3", presence, 3);
+        presence.recordManagerLoss(manager.text());
+
+        now = now.plusSeconds(30);
+        assertEquals(Status.SUSPECT, presence.status(NODE));
+        assertEquals(Status.OFFLINE, presence.status(manager));
+        assertEquals(Status.OFFLINE, presence.status(NodeId.of(3)));
+    }
+
+    @Test
+    void managerThatKeepsFailingDoesNotHideFailedNode() {
+        presence.setClusterSize(10_000);
+        receiveVia("m2", presence, 1);
+        presence.recordManagerLoss("m2");
+        now = now.plusSeconds(100);
+        presence.recordManagerLoss("m2");
+        assertEquals(Status.OFFLINE, presence.status(NODE));
+    }
+
+    @Test
+    void restartedManagerWaitsForItsFormerNodesLikeTheOthers() {
+        receiveVia("m2", presence, 1);
+        now = now.plusSeconds(60);
+        var restarted = new NodePresenceTracker(clock, Timing.DEFAULT);
+        restarted.recordStart("m2", 10_000);
+        restarted.gossip(ReplicatedLogStub.create(datagram -> presence.onGossip("m2", datagram)));
+        presence.gossip(ReplicatedLogStub.create(datagram -> restarted.onGossip("m1", datagram)));
+
+        assertEquals("m2", restarted.last(NODE).orElseThrow().receivedBy());
+        assertEquals(Status.SUSPECT, restarted.status(NODE));
+    }
+
+    @Test
     void lostManagerDoesNotDelayDetectionInSmallCluster() {
         presence.setClusterSize(30);
-        presence.recordHeartbeat(NODE, heartbeat(1));
-        presence.recordManagerLoss();
+        receiveVia("m2", presence, 1);
+        presence.recordManagerLoss("m2");
         now = now.plus(Timing.DEFAULT.offlineAfter());
         assertEquals(Status.OFFLINE, presence.status(NODE));
     }

@@ -137,7 +137,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
         FabricStateReplica fabric = context.fabric();
         NodePresenceTracker presence = context.presence();
         RejectedRequestAuditor rejections = context.rejections();
-        presence.recordStart(fabric.view().nodes().size());
+        presence.recordStart(context.self().text(), fabric.view().nodes().size());
         executor.execute(this::runControlLoop);
         schedule(
                 FLUSH_INTERVAL,
@@ -241,9 +241,9 @@ final class ManagerBackgroundTasks implements AutoCloseable {
 
     private void checkForLostManager() {
         Set<String> connected = context.fabric().log().status().connected();
-        if (!connected.containsAll(connectedManagers)) {
-            context.presence().recordManagerLoss();
-        }
+        connectedManagers.stream()
+                .filter(manager -> !connected.contains(manager))
+                .forEach(context.presence()::recordManagerLoss);
         connectedManagers = connected;
     }
 
