@@ -55,8 +55,8 @@ public final class HeartbeatSender {
         if (outage != null && canWait) {
             throw outage;
         }
-        // Only a sparsely probed node has a deadline that outlasts an attempt. It sends a heartbeat once the stream is
-        // open.
+        // Skip this heartbeat while the watch stream connects; one follows when the stream is open. Nodes that are
+        // probed more often cannot wait that long, because the managers would report them as offline.
         if (asksForSparse && canWait && suppressor.isSparse()) {
             client.requireNoStreamAttempt();
         }

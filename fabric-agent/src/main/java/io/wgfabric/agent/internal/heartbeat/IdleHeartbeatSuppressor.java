@@ -18,7 +18,7 @@ public final class IdleHeartbeatSuppressor {
     /** A sparsely probed node sends copies in one of this many windows of the {@link Timing#SPARSE_COPY_CYCLE}. */
     private static final int COPY_WINDOWS = 6;
 
-    /** The heartbeats in a window. It ignores the manager's timing, with which a manager could keep the window from coming. */
+    /** The heartbeats in a window. It uses the default timing, so that a compromised manager cannot lengthen the cycle. */
     private static final long WINDOW_LENGTH = Timing.SPARSE_COPY_CYCLE.toSeconds()
             / Timing.DEFAULT.heartbeatInterval().toSeconds()
             / COPY_WINDOWS;

@@ -34,7 +34,7 @@ final class ManagerLosses {
         return Optional.ofNullable(last.receivedBy())
                 .map(losses::get)
                 .filter(loss -> last.at().isBefore(loss.at()))
-                // The silence of a lost manager needs no explanation, wherever its agent has reported.
+                // A manager that has failed is not reconnecting, so no window applies to its own node.
                 .filter(loss -> !losses.containsKey(node.text()))
                 .map(Loss::window);
     }

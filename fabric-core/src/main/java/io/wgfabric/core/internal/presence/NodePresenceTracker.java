@@ -219,7 +219,7 @@ public final class NodePresenceTracker {
         }
     }
 
-    /** Applies the same rule to the nodes of a manager that has failed. */
+    /** Waits longer for the other nodes of a failed manager if this one returns after its deadline. */
     private void recordReturn(NodeId node, LastHeartbeat last) {
         losses.windowOf(node, last).ifPresent(window -> {
             Instant now = clock.instant();
