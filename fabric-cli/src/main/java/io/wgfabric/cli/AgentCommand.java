@@ -25,7 +25,6 @@ import io.wgfabric.protocol.internal.system.UdpPortAvailabilityChecker;
 import io.wgfabric.protocol.internal.system.WireGuardPorts;
 import io.wgfabric.protocol.internal.wire.JoinResponse;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.net.SocketException;
 import java.util.List;
 import java.util.Map;
@@ -86,9 +85,9 @@ abstract class AgentCommand implements Callable<Integer> {
             }
         }
         userspaceOptions.requireUnused();
-        nodeOptions.println("Starting node " + identity.name() + " on " + identity.interfaceName() + ".");
+        String message = "Starting node " + identity.name() + " on " + identity.interfaceName() + ".";
         return agentOptions.runAgent(
-                store, managerOption.addressStrings(), false, this::prepareRejoin, nodeOptions.out());
+                store, managerOption.addressStrings(), message, false, this::prepareRejoin, nodeOptions.out());
     }
 
     /** Runs a userspace node, and prints the message once it listens. Returns whether to join again. */
@@ -244,7 +243,7 @@ abstract class AgentCommand implements Callable<Integer> {
                         token -> daemon.node().join(token, nodeName, advertise, managers, nodeOptions::progress));
                 retained.restore(store);
                 daemon.saveSettings();
-                String message = joinMessage(response, "in userspace").stripTrailing();
+                String message = joinMessage(response, "in userspace");
                 if (setupOnly.isEnabled()) {
                     nodeOptions.println(message);
                     return false;
@@ -294,12 +293,14 @@ abstract class AgentCommand implements Callable<Integer> {
                         : new NetworkConfigException(e.getMessage() + USERSPACE_HINT, e);
             }
             retained.restore(store);
-            PrintWriter out = nodeOptions.out();
-            out.print(joinMessage(response, "on " + interfaceName));
-            out.flush();
-            return !setupOnly.isEnabled()
-                    && agentOptions.runAgent(
-                            store, List.of(), response.node().ephemeral() && !resumed, this::prepareRejoin, out);
+            String message = joinMessage(response, "on " + interfaceName);
+            if (setupOnly.isEnabled()) {
+                nodeOptions.println(message);
+                return false;
+            }
+            boolean leavesOnStop = response.node().ephemeral() && !resumed;
+            return agentOptions.runAgent(
+                    store, List.of(), message, leavesOnStop, this::prepareRejoin, nodeOptions.out());
         }
 
         private static String joinMessage(JoinResponse response, String location) {
@@ -308,8 +309,8 @@ abstract class AgentCommand implements Callable<Integer> {
                     response.node().addresses().stream().map(Address::toString).collect(joining(" and "));
             String pending = "This node is pending approval and cannot connect yet. An"
                     + " operator must run: fabric node approve ";
-            return "Joined cluster " + response.cluster() + " as " + name + " with " + addresses + " " + location
-                    + ".\n" + (response.node().isPending() ? pending + name + "\n" : "");
+            return "Joined cluster " + response.cluster() + " as " + name + " with " + addresses + " " + location + "."
+                    + (response.node().isPending() ? "\n" + pending + name : "");
         }
     }
 

@@ -7,6 +7,8 @@ import io.wgfabric.cli.support.FastArgParser;
 import io.wgfabric.protocol.internal.local.LocalApiMethod;
 import io.wgfabric.protocol.internal.local.LocalApiServer;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
+import io.wgfabric.protocol.internal.storage.DirectoryLock;
+import io.wgfabric.protocol.internal.storage.NodeDataFileName;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -40,16 +42,24 @@ final class AgentOptions {
                 .orElse(null);
     }
 
-    /** Starts the agent and calls {@link #supervise}. The given managers are tried first. */
+    /** Prints the message, starts the agent and calls {@link #supervise}. The given managers are tried first. */
     boolean runAgent(
-            LocalNodeStore store, List<String> managers, boolean leaveOnStop, Predicate<Agent> rejoins, PrintWriter out)
+            LocalNodeStore store,
+            List<String> managers,
+            String message,
+            boolean leaveOnStop,
+            Predicate<Agent> rejoins,
+            PrintWriter out)
             throws IOException, InterruptedException {
+        DirectoryLock lock = lock(store);
+        out.println(message);
+        out.flush();
         var started = new CountDownLatch(1);
         if (leaveOnStop) {
             // Otherwise a signal during the start would leave an ephemeral node registered, with its tunnel up.
             Runtime.getRuntime().addShutdownHook(new Thread(() -> awaitStart(started), "fabric-await-start"));
         }
-        try {
+        try (lock) {
             Agent agent = Agent.start(store, managers);
             var localApi = new LocalApiServer(store.apiSocket());
             localApi.start();
@@ -65,6 +75,22 @@ final class AgentOptions {
         } finally {
             started.countDown();
         }
+    }
+
+    /**
+     * Keeps a second agent from starting, because each would keep undoing the other's changes to the host. Returns null if
+     * the lock file cannot be written, so that a failed disk does not keep the tunnel down.
+     */
+    private static @Nullable DirectoryLock lock(LocalNodeStore store) throws IOException {
+        Optional<DirectoryLock> lock;
+        try {
+            lock = DirectoryLock.tryAcquire(store.directory(), NodeDataFileName.AGENT_LOCK);
+        } catch (IOException e) {
+            LOGGER.log(Level.WARNING, "Cannot check whether another agent runs this node: {0}", e.getMessage());
+            return null;
+        }
+        return lock.orElseThrow(() -> new IOException("an agent is already running in " + store.directory()
+                + "; stop it first, e.g. with 'systemctl stop fabric-agent'"));
     }
 
     private static void awaitStart(CountDownLatch started) {

@@ -110,7 +110,7 @@ final class RestoreBackupCommand implements Callable<Integer> {
                 predecessor.map(Node::services).map(ManagerEndpoints::api).orElse("the address of an old manager");
         if (!formerApi.equals(settings.apiAddress().toString())) {
             out.println("Peers reconnect automatically if " + formerApi
-                    + " leads to this manager. Otherwise, run on each peer: fabric peer run --manager "
+                    + " leads to this manager. Otherwise, restart the agent of each peer with: fabric peer run --manager "
                     + settings.apiAddress());
         }
         out.println("A backup contains no flow history, web UI sessions or credential files. If you have no admin"

@@ -2,9 +2,11 @@ package io.wgfabric.scale.features;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.scale.support.NamespaceTestBase;
+import io.wgfabric.simulation.TestClusterException;
 import io.wgfabric.simulation.internal.cluster.NodeDriver;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Order;
@@ -58,6 +60,15 @@ final class LocalApiTest extends NamespaceTestBase {
 
     @Order(3)
     @Test
+    void refusesSecondAgent() {
+        var refusal = assertThrows(TestClusterException.class, () -> web.runCli("peer", "run"));
+
+        assertTrue(String.valueOf(refusal.getMessage()).contains("an agent is already running"), refusal::toString);
+        assertStatusMatches(web, "wgf0 is up");
+    }
+
+    @Order(4)
+    @Test
     void showsInterfaceOfHungAgent() {
         web.pause();
         try {
@@ -67,7 +78,7 @@ final class LocalApiTest extends NamespaceTestBase {
         }
     }
 
-    @Order(4)
+    @Order(5)
     @Test
     void savesSettingWhileAgentIsStopped() {
         web.kill();
@@ -76,7 +87,7 @@ final class LocalApiTest extends NamespaceTestBase {
         assertStatusMatches(web, "Declined routes: 10.3.1.0/24.*not running.*'fabric peer run'");
     }
 
-    @Order(5)
+    @Order(6)
     @Test
     void stoppedManagerNamesItsStartCommand() {
         manager.kill();

@@ -40,7 +40,18 @@ public final class DirectoryLock implements Closeable {
      * @throws IOException if the lock file cannot be created or locked
      */
     public static Optional<DirectoryLock> tryAcquire(Path directory) throws IOException {
-        Path file = directory.toRealPath().resolve(FILE_NAME);
+        return tryLock(directory.toRealPath().resolve(FILE_NAME));
+    }
+
+    /**
+     * Like {@link #tryAcquire(Path)}, but locks one of a node's own files. That file is deleted with the node, so a node that
+     * joins next does not have to wait for the former one's process to exit.
+     */
+    public static Optional<DirectoryLock> tryAcquire(Path directory, NodeDataFileName file) throws IOException {
+        return tryLock(file.in(directory.toRealPath()));
+    }
+
+    private static Optional<DirectoryLock> tryLock(Path file) throws IOException {
         synchronized (HELD) {
             if (HELD.containsKey(file)) {
                 return Optional.empty();

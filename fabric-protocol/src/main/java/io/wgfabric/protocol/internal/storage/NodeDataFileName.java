@@ -9,6 +9,7 @@ import java.nio.file.Path;
 public enum NodeDataFileName {
     IDENTITY("node.json"),
     API_SOCKET("api.sock"),
+    AGENT_LOCK("agent.lock"),
     PENDING_JOIN("pending-join.json"),
     PRESHARED_KEYS("preshared-keys.json"),
     GATEWAY_KEYS("gateway-keys.json"),
