@@ -7,9 +7,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.manager.internal.server.ManagerServer;
 import io.wgfabric.manager.internal.server.TestCluster;
+import io.wgfabric.manager.internal.storage.OperatorCredentialFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -117,6 +119,17 @@ class CliContextCommandTest {
         assertFalse(
                 runSuccessfully("context", "list", "-o", "json").out().contains("wgfop."),
                 "the list must not contain credentials");
+    }
+
+    @Test
+    void replacesAddressesOfLostManagers() throws Exception {
+        Path outdated = Files.copy(Path.of(credentialFile("b1")), root.resolve("outdated.json"));
+        OperatorCredentialFile.update(outdated, file -> file.withManagers(List.of("127.0.0.1:1")));
+        String address = berlinManager.settings().apiAddress().toString();
+
+        runSuccessfully("context", "add", "berlin", "--file", outdated.toString(), "--manager", address);
+
+        assertEquals(berlinManager.self().id().text(), respondingManagerId());
     }
 
     @Test

@@ -6,6 +6,7 @@ import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.support.CliContextStore;
 import io.wgfabric.cli.support.InputFile;
 import io.wgfabric.cli.support.LazySubcommands;
+import io.wgfabric.cli.support.ManagerAddressOption;
 import io.wgfabric.manager.internal.storage.OperatorCredentialFile;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -107,7 +108,10 @@ public final class CliContextCommand {
     @Command(
             name = "add",
             description = "Save an API credential as a named context. The first context becomes the default.",
-            footer = "  fabric context add berlin --file operator.json")
+            footer = {
+                "  fabric context add berlin --file operator.json",
+                "  fabric context add berlin --file operator.json --manager m9.example.net"
+            })
     static final class AddCommand extends ContextSubcommand {
         @Parameters(
                 paramLabel = "NAME",
@@ -123,10 +127,13 @@ public final class CliContextCommand {
                                 + " Use '-' for standard input.")
         private Path file = Path.of("operator.json");
 
+        @Mixin
+        private ManagerAddressOption managers = new ManagerAddressOption();
+
         @Override
         public Integer call() throws IOException {
             CliContextStore contexts = CliContextStore.forCurrentUser();
-            contexts.add(name, new InputFile(file));
+            contexts.add(name, new InputFile(file), managers.addressStrings());
             boolean isCurrent = contexts.current().filter(name::equals).isPresent();
             String hint = "; run 'fabric context use " + name + "' to switch to it.";
             println("Added context " + name + (isCurrent ? " and switched to it." : hint));

@@ -87,8 +87,10 @@ public final class CliContextStore {
 
     /**
      * Saves a copy of a credential file under a name. This CLI context becomes the default if there is no default yet.
+     *
+     * @param managers the addresses to use instead of those in the file, as {@code HOST:PORT}; empty to keep those
      */
-    public void add(String name, InputFile file) throws IOException {
+    public void add(String name, InputFile file, List<String> managers) throws IOException {
         Path target = path(validateName(name));
         if (Files.exists(target)) {
             throw new IOException("context " + name
@@ -98,7 +100,9 @@ public final class CliContextStore {
                 ? OperatorCredentialFile.parse(file.read(MAX_CREDENTIAL_BYTES), file.toString())
                 : OperatorCredentialFile.read(file.path());
         AtomicFiles.createDirectory(directory);
-        AtomicFiles.write(target, Json.mapper().writeValueAsBytes(operator));
+        AtomicFiles.write(
+                target,
+                Json.mapper().writeValueAsBytes(managers.isEmpty() ? operator : operator.withManagers(managers)));
         if (current().isEmpty()) {
             use(name);
         }
