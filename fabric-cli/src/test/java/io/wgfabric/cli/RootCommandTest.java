@@ -434,7 +434,10 @@ class RootCommandTest {
         assertExitCode(0, run("token", "list", "--context", file));
         CapturedCliResult rejected = run("token", "create", "--role", "peer", "--context", file);
         assertExitCode(1, rejected);
-        assertTrue(rejected.errorLine().contains("permission denied"), rejected.err());
+        assertTrue(
+                rejected.errorLine()
+                        .contains("permission denied: this needs the role operator, but alice has the role viewer"),
+                rejected.err());
         assertTrue(asAdmin("operator", "list").out().contains("alice"));
 
         assertExitCode(0, asAdmin("operator", "revoke", "alice"));

@@ -9,7 +9,9 @@ import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity.ApiUser;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity.ExpiredNode;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity.Member;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity.RemovedMember;
+import java.util.Locale;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A category of caller that a route can allow. A route lists several and accepts a caller that matches any. */
@@ -81,11 +83,11 @@ public enum AccessRequirement {
      */
     public static void check(Set<AccessRequirement> allowed, ApiCallerIdentity caller, @Nullable String pathNode) {
         if (allowed.stream().noneMatch(requirement -> requirement.allows(caller, pathNode))) {
-            throw new ProblemDetailsException(rejection(caller));
+            throw new ProblemDetailsException(rejection(allowed, caller));
         }
     }
 
-    private static ProblemDetails rejection(ApiCallerIdentity caller) {
+    private static ProblemDetails rejection(Set<AccessRequirement> allowed, ApiCallerIdentity caller) {
         if (caller instanceof ApiCallerIdentity.Anonymous anonymous) {
             return ProblemDetails.of(
                     401,
@@ -119,8 +121,25 @@ public enum AccessRequirement {
         if (caller instanceof Member member && !member.node().isActive()) {
             return excluded(member.node(), member.asOf());
         }
-        return ProblemDetails.of(
-                403, Reason.NOT_ALLOWED, "permission denied; use a credential that allows this operation");
+        return ProblemDetails.of(403, Reason.NOT_ALLOWED, "permission denied" + explain(allowed, caller));
+    }
+
+    /** Names the lowest role that would be allowed, and says how the caller can get it. */
+    private static String explain(Set<AccessRequirement> allowed, ApiCallerIdentity caller) {
+        String role = Stream.of(VIEWER, OPERATOR, ADMIN)
+                .filter(allowed::contains)
+                .map(requirement -> requirement.name().toLowerCase(Locale.ROOT))
+                .findFirst()
+                .orElse(null);
+        if (role != null && caller instanceof ApiUser user) {
+            return ": this needs the role " + role + ", but " + user.name() + " has the role "
+                    + user.role().text() + "; ask an admin for that role";
+        }
+        if (role != null && MANAGER.allows(caller, null)) {
+            return ": this needs the role " + role + ", which root on this manager does not have; run 'fabric operator"
+                    + " create NAME --role " + role + " --out FILE', and pass that file with --context";
+        }
+        return "; use a credential that allows this operation";
     }
 
     private static ProblemDetails excluded(Node node, StateVersion asOf) {
