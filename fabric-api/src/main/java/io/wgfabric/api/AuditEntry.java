@@ -120,7 +120,7 @@ public record AuditEntry(
 
     /** Returns whether the entry records a rejected command, or a count of rejected requests. */
     public boolean isRejection() {
-        return !outcome.equals("accepted") || action.equals("record-rejection");
+        return !outcome.equals("accepted");
     }
 
     /** Returns the actor for display, such as {@code peer:web-1}. The kind keeps a node from posing as an operator. */

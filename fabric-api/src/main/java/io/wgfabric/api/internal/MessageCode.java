@@ -217,7 +217,7 @@ public enum MessageCode {
     CLUSTER_MISSING("there is no cluster yet: fabric server init"),
     MANAGER_NEEDS_ADMIN("only an admin can admit managers, because managers hold the cluster's keys"),
     PERMISSION_DENIED("permission denied: this credential is not allowed to perform this operation"),
-    REQUESTS_REJECTED("rejected %s times: %s"),
+    REQUESTS_REJECTED("rejected requests: %s"),
 
     // DNS
     DNS_DOMAIN_INVALID("invalid domain: expected a name such as fabric.internal, of at most 128 characters"),

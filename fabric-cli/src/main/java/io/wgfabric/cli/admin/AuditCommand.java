@@ -69,7 +69,8 @@ public final class AuditCommand extends AbstractApiCommand {
 
     @Option(
             names = "--nodes",
-            description = "Show the separate audit log of changes made by nodes, such as new endpoints and keys.")
+            description =
+                    "Show the node log, a separate audit log of routine changes, such as new endpoints and keys, and of requests that were rejected from nodes, users and unknown callers.")
     private boolean nodeLog;
 
     @Option(
@@ -271,11 +272,15 @@ public final class AuditCommand extends AbstractApiCommand {
         if (wide) {
             header.addAll(List.of("ACTOR-ID", "SUBJECT-ID", "REVISION", "REQUEST", "MANAGER"));
         }
+        // Each log numbers its own entries.
+        boolean hasBothLogs =
+                entries.stream().map(AuditEntryInfo::nodeLog).distinct().count() > 1;
         TextTable table = TextTable.of(header);
         for (AuditEntryInfo entry : entries) {
             String actor = entry.toEntry().actorLabel();
             String subject = entry.toEntry().subjectLabel();
-            List<Object> row = new ArrayList<>(List.of(entry.number(), entry.time(), actor));
+            String number = (hasBothLogs && entry.nodeLog() ? "node:" : "") + entry.number();
+            List<Object> row = new ArrayList<>(List.of(number, entry.time(), actor));
             Stream.of(entry.actor().remoteAddress(), entry.action(), subject, entry.outcome(), entry.detail())
                     .forEach(cell -> row.add(TableCellFormatter.text(cell)));
             if (wide) {

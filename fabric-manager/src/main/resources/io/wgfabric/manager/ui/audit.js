@@ -17,15 +17,13 @@ export const search = (filters) => get(`/v1/audit/search?${new URLSearchParams(f
 
 const named = (id, name) => (name && id.startsWith("n-") ? nodeLink(name, id) : el("span", { title: id }, name ?? id));
 
-const isRejection = (entry) => entry.outcome !== "accepted" || entry.action === "record-rejection";
-
 // Users may be able to choose their names, so the provider's subject is shown too.
 const actorName = ({ actor: { user }, actorName: name }) => (user ? `${user.role ?? "user"}:${user.name} (${user.subject})` : name);
 
 export function auditTable(caption, entries, emptyText) {
   return el("div", { class: "audit" }, table(caption, ["Action", "Time (UTC)", "Actor", "Subject", "Detail"],
     entries.map((entry) => [
-      twoLines(entry.action, isRejection(entry) && el("span", { class: "status rejected" }, entry.outcome === "accepted" ? "rejected" : entry.outcome)),
+      twoLines(entry.action, entry.outcome !== "accepted" && el("span", { class: "status rejected" }, entry.outcome)),
       el("span", { title: `Entry ${entry.number}, revision ${entry.revision}` }, entry.time.slice(0, 19).replace("T", " ")),
       twoLines(named(entry.actor.id, actorName(entry)), entry.actor.kind + (entry.actor.remoteAddress ? ` from ${entry.actor.remoteAddress}` : "")),
       named(entry.subject, entry.subjectName),

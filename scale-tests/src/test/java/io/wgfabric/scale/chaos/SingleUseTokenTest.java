@@ -51,7 +51,7 @@ class SingleUseTokenTest {
     /** The number of joins with a forged token. The audit log records only their total. */
     private static final int FORGED_JOINS = 20;
 
-    private static final Pattern REJECTION_COUNT = Pattern.compile("rejected (\\d+) times: token-malformed");
+    private static final Pattern REJECTION_COUNT = Pattern.compile("rejected requests: (\\d+)");
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private final ClusterDriver cluster = ClusterDriver.of(MANAGERS, 0)
@@ -170,7 +170,9 @@ class SingleUseTokenTest {
         long sum = 0;
         for (JsonNode entry : auditEntries(true, cursor)) {
             Matcher matcher = REJECTION_COUNT.matcher(entry.path("detail").asString(""));
-            sum += matcher.find() ? Long.parseLong(matcher.group(1)) : 0;
+            if (entry.path("outcome").asString().equals("token-malformed") && matcher.find()) {
+                sum += Long.parseLong(matcher.group(1));
+            }
         }
         return sum;
     }

@@ -17,6 +17,7 @@ import io.wgfabric.core.internal.state.model.CommandEnvelope;
 import io.wgfabric.core.internal.state.model.FabricState;
 import io.wgfabric.core.internal.state.model.IdempotencyTable;
 import java.time.Instant;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The cluster's replicated state machine. It is a pure, total function from a state and a command envelope to a new
@@ -91,9 +92,7 @@ public final class FabricStateMachine {
                                 CommandRegistry.name(envelope.command()),
                                 result.subject(),
                                 diff.name(result.subject()),
-                                rejection == null
-                                        ? "accepted"
-                                        : rejection.reason().slug(),
+                                auditOutcome(envelope.command(), rejection),
                                 message,
                                 diff.changes(),
                                 diff.omittedValues(),
@@ -105,6 +104,16 @@ public final class FabricStateMachine {
                 tx.toState(
                         requests, routine ? state.audit() : updatedChain, routine ? updatedChain : state.nodeAudit()),
                 outcome);
+    }
+
+    /** A count of rejected requests gets their outcome, because "accepted" would read as if they had succeeded. */
+    private static String auditOutcome(Command command, @Nullable CommandRejection rejection) {
+        if (rejection != null) {
+            return rejection.reason().slug();
+        }
+        return command instanceof InternalCommand.RecordRejection counted
+                ? counted.reason().slug()
+                : "accepted";
     }
 
     /** Returns whether a command belongs in the separate audit log for routine operations. */

@@ -161,8 +161,7 @@ final class PermissionChecker {
 
     static CommandHandlerResult recordRejection(StateTransaction tx, InternalCommand.RecordRejection command) {
         tx.events.add(new Event.RejectionRecorded());
-        String reason = command.reason().slug();
-        return accepted(command.subject(), MessageCode.REQUESTS_REJECTED, command.count(), reason);
+        return accepted(command.subject(), MessageCode.REQUESTS_REJECTED, command.count());
     }
 
     private static boolean admitsManager(StateTransaction tx, Command command) {

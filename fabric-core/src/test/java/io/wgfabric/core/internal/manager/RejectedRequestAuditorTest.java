@@ -42,7 +42,8 @@ class RejectedRequestAuditorTest {
 
         assertEquals(1, entries.size());
         assertEquals("192.0.2.7", entries.get(0).actor().remoteAddress());
-        assertEquals("rejected 1000 times: token-expired", entries.get(0).detail());
+        assertEquals("token-expired", entries.get(0).outcome());
+        assertEquals("rejected requests: 1000", entries.get(0).detail());
         assertEquals(0, aggregator.pendingCount());
     }
 
@@ -68,7 +69,7 @@ class RejectedRequestAuditorTest {
         assertTrue(entries.size() <= 64 + 4 * 288, "too many audit entries for four days: " + entries.size());
         assertEquals(0, aggregator.pendingCount());
         int audited = entries.stream()
-                .mapToInt(entry -> Integer.parseInt(entry.detail().split(" ", -1)[1]))
+                .mapToInt(entry -> Integer.parseInt(entry.detail().split(" ", -1)[2]))
                 .sum();
         assertEquals(rejected, audited);
     }

@@ -232,10 +232,9 @@ class NodeJoinResourceTest extends ManagerTestBase {
                 "the first rejections should be audited individually");
         manager.context.rejections().flush(manager.context.fabric(), "test");
         await().untilAsserted(() -> assertEquals(
-                List.of("rejected " + excess + " times: token-used-up"),
-                auditEntries("record-rejection", "accepted").stream()
+                List.of("rejected requests: " + excess),
+                auditEntries("record-rejection", "token-used-up").stream()
                         .map(AuditEntry::detail)
-                        .filter(detail -> detail.endsWith("token-used-up"))
                         .toList()));
         TestResponse retry = postJoin(winner);
         assertEquals(200, retry.status(), "retrying the successful join should succeed");
