@@ -107,6 +107,19 @@ class ApplyCommandTest extends ClusterTestBase {
     }
 
     @Test
+    void exportOmitsEphemeralNodes() throws IOException {
+        ManagerServer manager = bootstrap("m1");
+        join(manager, "web-1", createToken(manager, "--tag", "web"));
+        join(manager, "job-1", createToken(manager, "--tag", "ci", "--ephemeral"));
+
+        String exported = run(manager, 0, "export");
+
+        assertTrue(exported.contains("web-1"), exported);
+        assertFalse(exported.contains("job-1"), exported);
+        assertEquals(NO_CHANGES, apply(manager, 0, exported));
+    }
+
+    @Test
     void applyIsIdempotentAndExportRoundTrips() throws IOException {
         ManagerServer first = bootstrap("m1");
         Revision before = view(first).revision();

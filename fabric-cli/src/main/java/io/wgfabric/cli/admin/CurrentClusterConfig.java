@@ -156,7 +156,10 @@ final class CurrentClusterConfig {
 
     DeclarativeClusterConfig export() {
         SortedMap<String, NodeConfig> customized = new TreeMap<>();
-        nodes.forEach((name, node) -> customized.put(name, nodeConfig(node)));
+        // An ephemeral node would be gone when the file is applied.
+        nodes.entrySet().stream()
+                .filter(node -> !node.getValue().enrollment().ephemeral())
+                .forEach(node -> customized.put(node.getKey(), nodeConfig(node.getValue())));
         customized.values().removeIf(NodeConfig.DEFAULT::equals);
         List<TokenConfig> sorted = tokens.values().stream()
                 .sorted(Comparator.comparing(TokenConfig::toString))
