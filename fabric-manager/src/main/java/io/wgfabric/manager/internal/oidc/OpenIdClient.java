@@ -286,7 +286,8 @@ public final class OpenIdClient {
             // The provider objects to the random code, and not to the client.
         }
         List<String> warnings = new ArrayList<>();
-        if (metadata.getDeviceAuthorizationEndpointURI() == null) {
+        // Only operators sign in with the CLI. A user's node can be approved with a link instead.
+        if (!provider.roles().isEmpty() && metadata.getDeviceAuthorizationEndpointURI() == null) {
             warnings.add("the CLI cannot sign in; enable the device authorization flow at the provider");
         }
         if (provider.nodes() != null && !provider.scopes().contains("offline_access")) {

@@ -55,7 +55,10 @@ public final class NodeSignInBroker {
     private static final SealedTokenType<Request> LINK = new SealedTokenType<>("wgfnode.", Request.class);
     private static final SealedTokenType<Poll> POLL = new SealedTokenType<>("wgfpoll.", Poll.class);
     private static final Duration LIFETIME = Duration.ofMinutes(15);
-    private static final long POLL_SECONDS = 2;
+
+    /** A manager closes an unauthenticated connection after two idle seconds. A poll at that very moment would fail. */
+    private static final long POLL_SECONDS = 3;
+
     private static final SecureRandom RANDOM = new SecureRandom();
 
     record AccountSession(Actor.User user, Instant expires) {}
