@@ -248,7 +248,10 @@ public final class HostConfigurator implements HostNetwork {
                     // A number as a parameter would load the locale data, which delays the first policy.
                     String count = rules.size() + (rules.size() == 1 ? " rule" : " rules");
                     LOGGER.log(
-                            Level.INFO, "Netmap revision {0} has an access policy with {1}", netmap.revision(), count);
+                            Level.INFO,
+                            "Netmap revision {0} has an access policy with {1} for this node",
+                            netmap.revision(),
+                            count);
                 }
             }
         }
