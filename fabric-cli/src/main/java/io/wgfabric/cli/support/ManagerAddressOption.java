@@ -6,7 +6,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The {@code --manager} option, which overrides the manager addresses in a join token, data directory or credential file. */
+/** The {@code --manager} option, which overrides the manager addresses in a join token or data directory. */
 public final class ManagerAddressOption {
     @Option(
             names = "--manager",

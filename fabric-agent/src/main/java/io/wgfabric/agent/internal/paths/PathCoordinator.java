@@ -137,6 +137,7 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
         PathSelector paths = Objects.requireNonNull(selector);
         if (!departed.isEmpty()) {
             paths.retain(peer -> !departed.contains(peer));
+            sessions.retainMembersOf(input.netmap());
         }
         updateSharedPorts(Objects.requireNonNull(connections).sharedPorts());
         boolean affectsOthers = paths.select(input, members);

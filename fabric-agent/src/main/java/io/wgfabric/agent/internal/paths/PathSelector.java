@@ -50,6 +50,7 @@ final class PathSelector {
 
     /** Selects the path to every node to which this one has a tunnel, and closes all other connections. */
     void selectAll(PathInput input) {
+        sessions.retainMembersOf(input.netmap());
         lazyPeers.refresh(input, peer -> isInUse(input, peer));
         List<Member> peers = withTunnel(input, input.netmap().members());
         retain(ids(peers.stream())::contains);

@@ -2,11 +2,13 @@ package io.wgfabric.agent.internal.paths;
 
 import io.wgfabric.agent.internal.wireguard.ObservedPeerState;
 import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.protocol.internal.netmap.Netmap;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,6 +42,15 @@ final class SessionHistory {
     boolean hasUsable(PublicKey peer, Instant now) {
         PathReport.Session last = sessions.get(peer);
         return last != null && isUsable(last, now);
+    }
+
+    /** Forgets the peers that have left the netmap, so that no file keeps the key of a node that the policy hides. */
+    void retainMembersOf(Netmap netmap) {
+        sessions.keySet()
+                .retainAll(netmap.members().stream()
+                        .map(member -> member.keys().main())
+                        .filter(sessions::containsKey)
+                        .collect(Collectors.toSet()));
     }
 
     List<PathReport.Session> usable(Instant now) {

@@ -241,6 +241,22 @@ final class PathSelectorTest implements PeerConnectionManager.Listener {
     }
 
     @Test
+    void forgetsSessionOfPeerThatLeftTheNetmap() throws IOException {
+        Member self = peer(3, "127.0.0.3");
+        Member remaining = peer(4, "127.0.0.4");
+        Member hidden = peer(5, "127.0.0.5");
+        session(remaining, 1_000);
+        session(hidden, 1_000);
+        select(netmapOf(5, POOLS, List.of(self, remaining, hidden)), self);
+
+        select(netmapOf(6, POOLS, List.of(self, remaining)), self);
+
+        assertEquals(
+                List.of(remaining.keys().main()),
+                sessions.usable(now).stream().map(PathReport.Session::peer).toList());
+    }
+
+    @Test
     void plainNodeIsFixedEndpointAndSkipsKeyRotations() throws IOException {
         Member plain = peer(4, "192.0.2.4").withEndpoints(NodeEndpoints.fixedAt(addresses("192.0.2.4"), 4500));
         Endpoint endpoint = Endpoint.parse("192.0.2.4:4500");
