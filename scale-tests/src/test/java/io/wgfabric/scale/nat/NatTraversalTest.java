@@ -35,6 +35,12 @@ final class NatTraversalTest extends NamespaceTestBase {
     /** Exceeds the longest interval at which a relayed pair tries the direct path. */
     private static final Duration OBSERVATION_PERIOD = Duration.ofSeconds(12);
 
+    /**
+     * Exceeds the time in which the agents notice a failed path. Until then, WireGuard still has a direct endpoint, although
+     * the pair may yet move to a relay and back.
+     */
+    private static final Duration SETTLING_PERIOD = Duration.ofSeconds(5);
+
     private final List<NatRouter> nats = new ArrayList<>();
     private int siteCount;
 
@@ -81,7 +87,7 @@ final class NatTraversalTest extends NamespaceTestBase {
             disruption.run();
             List<NodeDriver> pair = cluster.peers();
             pair.get(1).machine().awaitPing(pair.get(0).v4());
-            awaitDirect();
+            await("both peers to stay on a direct path", () -> !Await.poll(SETTLING_PERIOD, () -> !isDirect()));
         };
     }
 
