@@ -6,8 +6,9 @@ import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.support.CliContextStore;
 import io.wgfabric.cli.support.InputFile;
 import io.wgfabric.cli.support.LazySubcommands;
-import io.wgfabric.cli.support.ManagerAddressOption;
+import io.wgfabric.manager.internal.storage.HostPort;
 import io.wgfabric.manager.internal.storage.OperatorCredentialFile;
+import io.wgfabric.manager.internal.storage.ServerSettings;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -127,13 +128,25 @@ public final class CliContextCommand {
                                 + " Use '-' for standard input.")
         private Path file = Path.of("operator.json");
 
-        @Mixin
-        private ManagerAddressOption managers = new ManagerAddressOption();
+        /** Unlike that of other commands, it ignores FABRIC_MANAGER, which may be set for another cluster. */
+        @Option(
+                names = "--manager",
+                paramLabel = "HOST[:PORT]",
+                split = ",",
+                description = "Comma-separated manager addresses to save, e.g. after a restore at a new address."
+                        + " Default: those in the file.")
+        private List<String> managers = List.of();
 
         @Override
         public Integer call() throws IOException {
             CliContextStore contexts = CliContextStore.forCurrentUser();
-            contexts.add(name, new InputFile(file), managers.addressStrings());
+            contexts.add(
+                    name,
+                    new InputFile(file),
+                    managers.stream()
+                            .map(text -> HostPort.parse(text, ServerSettings.DEFAULT_PORT)
+                                    .toString())
+                            .toList());
             boolean isCurrent = contexts.current().filter(name::equals).isPresent();
             String hint = "; run 'fabric context use " + name + "' to switch to it.";
             println("Added context " + name + (isCurrent ? " and switched to it." : hint));
