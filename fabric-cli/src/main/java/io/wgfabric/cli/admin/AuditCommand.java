@@ -70,7 +70,7 @@ public final class AuditCommand extends AbstractApiCommand {
     @Option(
             names = "--nodes",
             description =
-                    "Show the node log, a separate audit log of routine changes, such as new endpoints and keys, and of requests that were rejected from nodes, users and unknown callers.")
+                    "Show the node log, which holds routine changes, such as new endpoints and keys, and counts of rejected requests.")
     private boolean nodeLog;
 
     @Option(
