@@ -56,13 +56,12 @@
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
-    <!-- The JUnit tag expression that selects the tests. Tagged tests need root, other programs or minutes; .ci/stages
-         runs them with -Dgroups=TAG. -->
+    <!-- The JUnit tag expression that selects the tests. The profile "slow" selects that tag. Tests with another tag need
+         root or other programs, and .ci/stages runs them with -Dgroups=TAG. -->
     <groups>none()</groups>
     <!-- The Java runtime that runs the tests; empty means the one that runs Maven. -->
     <fabric.test.java/>
-    <!-- The number of parallel test JVMs. Each takes seconds to warm up, so only modules whose tests mostly wait use
-         more. -->
+    <!-- The number of parallel test JVMs. Each takes seconds to warm up. -->
     <fabric.test.forks>2</fabric.test.forks>
     <!-- Fixtures that are compiled with the module's tests. They are shared as sources because a test-jar cannot be
          resolved in a build with -Dmaven.test.skip. -->
@@ -708,6 +707,15 @@
   </build>
 
   <profiles>
+    <!-- Runs the tests that need only a JDK but take more than about two seconds each, instead of the fast ones. -->
+    <profile>
+      <id>slow</id>
+      <properties>
+        <groups>slow</groups>
+        <!-- Many of these tests wait for timers. -->
+        <fabric.test.forks>3</fabric.test.forks>
+      </properties>
+    </profile>
     <!-- Adds Error Prone, NullAway and the format check, which are slow. The stage 'verify' of .ci/run activates it. -->
     <profile>
       <id>lint</id>

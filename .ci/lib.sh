@@ -1,25 +1,18 @@
 # shellcheck shell=bash
-# Runs the stages of .ci/stages and reports their results. Sourced by .ci/run and .ci/full, in the project's root.
+# Runs the stages of .ci/stages and reports their results. Sourced in the project's root by .ci/run, .ci/full and
+# .ci/load, which set $time_limit_minutes, list their stages with 'stage', and then call 'main'.
 
 results=$PWD/target/ci/${0##*/}
-stage_limit_seconds=1800
-scale_limit_seconds=3600
+capacity=$((100 * $(nproc)))
+listed=()
+declare -A cpu_percent=() running=()
 
-[ "$(id -u)" -eq 0 ] || { echo "$0 must run as root. Without root, run 'mvn verify'." >&2; exit 2; }
-.ci/install git ca-certificates
-mkdir -p "$results"
-claims=$(mktemp -d)
-trap 'rm -rf "$claims"' EXIT
-trap 'cancel; exit 130' INT TERM
-
-# Stops the running stages. Without the directory of claims, no lane starts another one.
-cancel() {
-  local pids
-  pids=$(cat "$claims"/*/pid 2>/dev/null) || :
-  rm -rf "$claims"
-  # shellcheck disable=SC2086 # one word per process
-  kill $pids 2>/dev/null || :
-  wait
+# stage NAME CPU: lists a stage. CPU is the percentage of one CPU that it uses on average, or 'all' if it must run alone.
+# Most end-to-end tests mainly wait for network timers, so stages run side by side as long as their CPU use fits the
+# machine. They start in the order of the list, so the longest belong first.
+stage() {
+  listed+=("$1")
+  cpu_percent[$1]=${2/all/$capacity}
 }
 
 # count_tests LOG: prints the numbers of executed, failed and skipped tests in Surefire's module summaries.
@@ -28,25 +21,36 @@ count_tests() {
     run += $2 - $8; failed += $4 + $6; skipped += $8 } END { print run + 0, failed + 0, skipped + 0 }' "$1"
 }
 
+# MAVEN_OPTIONS are part of the revision, because they can make a stage smaller.
 current_revision() {
   echo "$(git describe --always --dirty --exclude '*')${MAVEN_OPTIONS:++options}"
 }
 
-# Runs a stage and writes NAME.log and NAME.result.
-run_stage() {
-  local stage=$1 log=$results/$1.log start=$SECONDS status=0 result revision run failed skipped
-  local limit=$stage_limit_seconds
-  case $stage in scale | agents-10000) limit=$scale_limit_seconds ;; esac
-  revision=$(current_revision)
-  echo "==> $stage: started (log: ${log#"$PWD"/})"
-  timeout --kill-after 60 "$limit" .ci/stages "$stage" >"$log" 2>&1 </dev/null &
-  echo $! >"$claims/$stage/pid"
-  wait $! || status=$?
-  rm -f "$claims/$stage/pid"
+# Succeeds if the stage has passed on exactly the current commit.
+has_passed() {
+  [[ $revision =~ ^[0-9a-f]+$ ]] && grep -qs "^passed .* $revision\$" "$results/$1.result"
+}
+
+start_stage() {
+  echo "==> $1: started (log: ${results#"$PWD"/}/$1.log)"
+  # shellcheck disable=SC2154 # set by the caller
+  timeout --kill-after 60 "${time_limit_minutes}m" .ci/stages "$1" >"$results/$1.log" 2>&1 </dev/null &
+  running[$!]="$1 $SECONDS"
+  free_percent=$((free_percent - cpu_percent[$1]))
+}
+
+# Waits until any stage ends, and writes its NAME.result.
+finish_stage() {
+  local pid status=0 stage start log result run failed skipped
+  wait -n -p pid "${!running[@]}" || status=$?
+  read -r stage start <<<"${running[$pid]}"
+  unset "running[$pid]"
+  free_percent=$((free_percent + cpu_percent[$stage]))
+  log=$results/$stage.log
   read -r run failed skipped < <(count_tests "$log")
   if [ "$status" -eq 124 ] || [ "$status" -eq 137 ]; then
     result=TIMEOUT
-  elif [ "$status" -ne 0 ]; then
+  elif [ "$status" -ne 0 ] || [ "$failed" -gt 0 ]; then
     result=FAILED
   elif [ "$skipped" -gt 0 ]; then
     result=SKIPPED
@@ -60,22 +64,18 @@ run_stage() {
   echo "==> $stage: $result in $((SECONDS - start)) s"
 }
 
-# lane STAGE…: runs stages one after another, except those that have a result or that another lane has taken.
-lane() {
-  local stage
-  for stage; do
-    if [ ! -e "$results/$stage.result" ] && mkdir "$claims/$stage" 2>/dev/null; then run_stage "$stage"; fi
+run_stages() {
+  local waiting=("$@") free_percent=$capacity i
+  trap 'kill "${!running[@]}" 2>/dev/null; wait; exit 130' INT TERM
+  while [ "${#waiting[@]}" -gt 0 ] || [ "${#running[@]}" -gt 0 ]; do
+    for i in "${!waiting[@]}"; do
+      if [ "${#running[@]}" -eq 0 ] || [ "${cpu_percent[${waiting[i]}]}" -le "$free_percent" ]; then
+        start_stage "${waiting[i]}"
+        unset 'waiting[i]'
+      fi
+    done
+    finish_stage
   done
-}
-
-# A run with MAVEN_OPTIONS does not count, because they can make a stage smaller.
-has_passed() {
-  grep -qs '^passed [^+]*$' "$results/$1.result"
-}
-
-discard_results() {
-  local stage
-  for stage; do rm -f "$results/$stage.result"; done
 }
 
 # Repeats Surefire's list of failed tests and the compiler's errors, so that the end of the output names them.
@@ -85,29 +85,63 @@ summarize_failures() {
 
 # report STAGE…: prints the table of results. Fails unless every stage has passed.
 report() {
-  local stage result seconds run failed revision format='%-18s %-8s %6s %6s  %s\n' unsuccessful=() tests=0 failures=0
-  local current earlier=0
-  current=$(current_revision)
+  local stage result seconds run failed format='%-14s %-8s %6s %6s\n' unsuccessful=() tests=0 failures=0
   echo
   for stage; do grep -hs '^Latency target missed' "$results/$stage.log" || :; done
   # shellcheck disable=SC2059
-  printf "$format" STAGE RESULT TIME TESTS COMMIT
+  printf "$format" STAGE RESULT TIME TESTS
   for stage; do
-    result='NOT RUN' seconds=0 run=0 failed=0 revision=-
-    [ ! -e "$results/$stage.result" ] || read -r result seconds run failed revision <"$results/$stage.result"
+    read -r result seconds run failed _ <"$results/$stage.result"
     [ "$result" = passed ] || unsuccessful+=("$stage")
-    [ "$revision" = "$current" ] || earlier=$((earlier + 1))
     tests=$((tests + run)) failures=$((failures + failed))
     # shellcheck disable=SC2059
-    printf "$format" "$stage" "$result" "$(printf '%d:%02d' $((seconds / 60)) $((seconds % 60)))" "${run/#0/-}" "$revision"
+    printf "$format" "$stage" "$result" "$(printf '%d:%02d' $((seconds / 60)) $((seconds % 60)))" "${run/#0/-}"
   done
   echo
   for stage in "${unsuccessful[@]}"; do summarize_failures "$stage"; done
   echo "Tests: $((tests - failures)) passed, $failures failed"
   if [ "${#unsuccessful[@]}" -gt 0 ]; then
-    echo "FAILED after $SECONDS s: ${unsuccessful[*]}"
+    echo "FAILED on $revision after $SECONDS s: ${unsuccessful[*]}"
     return 1
   fi
-  [ "$earlier" -eq 0 ] || echo "Stages that did not run on $current: $earlier"
-  echo "PASSED in $SECONDS s"
+  echo "PASSED on $revision in $SECONDS s"
+}
+
+usage() {
+  sed -n '2,/^set /s/^# \?//p' ".ci/${0##*/}"
+  cat <<EOF
+
+  $0 [STAGE…]           run these stages, or all
+  $0 --resume [STAGE…]  skip those that have passed on this commit
+  $0 --list             print the names of the stages
+
+Run it as root on a disposable Debian 12 machine with micromamba: it installs packages, among them firewalls.
+A stage fails if it takes more than $time_limit_minutes minutes, or skips a test. Logs are in ${results#"$PWD"/}.
+EOF
+}
+
+main() {
+  local resume=false stage selected=() pending=()
+  case ${1-} in
+    --list) printf '%s\n' "${listed[@]}" | sort && return ;;
+    --help | -h) usage && return ;;
+    --resume) resume=true && shift ;;
+  esac
+  for stage; do
+    [ -n "${cpu_percent[$stage]-}" ] || { echo "Unknown stage '$stage'. '$0 --list' prints all." >&2; exit 2; }
+  done
+  [ "$(id -u)" -eq 0 ] || { echo "$0 must run as root. Without root, run 'mvn verify'." >&2; exit 2; }
+  .ci/install git ca-certificates
+  mkdir -p "$results"
+  revision=$(current_revision)
+  for stage in "${listed[@]}"; do
+    [ $# -eq 0 ] || [[ " $* " == *" $stage "* ]] || continue
+    selected+=("$stage")
+    if ! $resume || ! has_passed "$stage"; then
+      rm -f "$results/$stage.result"
+      pending+=("$stage")
+    fi
+  done
+  run_stages "${pending[@]}"
+  report "${selected[@]}"
 }

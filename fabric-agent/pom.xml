@@ -17,7 +17,6 @@
     <japicmp.skip>true</japicmp.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <javadoc.placeholder.phase>package</javadoc.placeholder.phase>
-    <fabric.test.forks>4</fabric.test.forks>
   </properties>
 
   <dependencies>

@@ -17,7 +17,6 @@
     <japicmp.skip>true</japicmp.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <javadoc.placeholder.phase>package</javadoc.placeholder.phase>
-    <fabric.test.forks>4</fabric.test.forks>
     <fabric.test.fixtures>${project.basedir}/../fabric-manager/src/testFixtures</fabric.test.fixtures>
     <cyclonedx.skip>false</cyclonedx.skip>
   </properties>

@@ -18,7 +18,6 @@
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <javadoc.placeholder.phase>package</javadoc.placeholder.phase>
     <fabric.test.fixtures>${project.basedir}/../fabric-core/src/testFixtures</fabric.test.fixtures>
-    <fabric.test.forks>3</fabric.test.forks>
   </properties>
 
   <dependencies>

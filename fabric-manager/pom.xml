@@ -13,10 +13,6 @@
   <name>WireGuard Fabric Manager</name>
   <description>The manager, independent of any HTTP server: data directory, background tasks, and the REST API as a mountable handler.</description>
 
-  <properties>
-    <fabric.test.forks>4</fabric.test.forks>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.wgfabric</groupId>

@@ -14,7 +14,6 @@
   <description>Serves a manager with Javalin over TLS 1.3 and HTTP/2. Contains the Javalin plugin and the standalone server.</description>
 
   <properties>
-    <fabric.test.forks>4</fabric.test.forks>
     <fabric.test.fixtures>${project.basedir}/../fabric-manager/src/testFixtures</fabric.test.fixtures>
   </properties>
 

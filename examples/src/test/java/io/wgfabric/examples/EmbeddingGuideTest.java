@@ -109,13 +109,14 @@ class EmbeddingGuideTest {
 
     @ParameterizedTest
     @MethodSource("outputs")
+    @Tag("slow")
     void examplePrintsDocumentedOutput(Excerpt output) {
         assertEquals(output.text(), run("io.wgfabric.examples." + output.example()));
     }
 
     /** Runs the tutorial's program, joins a peer with the token that it prints, and lists the nodes over REST. */
     @Test
-    @Tag("host")
+    @Tag("embedding")
     void tutorialProgramAdmitsAPeerDespiteIdleConnections(@TempDir Path directory) throws IOException {
         Path source = Files.writeString(directory.resolve("Shop.java"), onlyBlock(EMBED_TUTORIAL, "java"));
         var cluster = ClusterDriver.of(1, 0)

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the example applications on loopback. {@link ExampleEndToEndTest} tests them with real agents. */
-@Tag("host")
+@Tag("embedding")
 class ExampleApplicationTest {
     private static ClusterDriver start(ExampleApplicationDriver driver, int members) {
         return driver.start(

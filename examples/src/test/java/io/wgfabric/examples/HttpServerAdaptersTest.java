@@ -78,6 +78,7 @@ class HttpServerAdaptersTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void agentJoinsWatchesAndRenewsCertificate(ServerType serverType, @TempDir Path directory) throws Exception {
         String self = "127.77.1." + (1 + serverType.name().length());
         try (EmbeddedManager manager = EmbeddedManager.builder(directory.resolve("m"), List.of(self), "s".repeat(32))

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Follows the Java peer tutorial with the executable jar of {@code examples/orders}. Requires root. */
-@Tag("peertutorial")
+@Tag("embedding")
 final class PeerTutorialTest {
     private static final String PAGE = "docs/tutorials/java-peer.md";
 

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Updates and kills replicas of {@code examples/orders} under load. Requires root and a network namespace of its own. */
-@Tag("replicas")
+@Tag("services")
 final class RollingUpdateTest {
     private static final Duration PEER_FAILOVER = Duration.ofSeconds(3);
     private static final Duration DNS_FAILOVER = Duration.ofSeconds(20);

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** Tests embedded managers on the JGroups channels of an Infinispan cluster. */
-@Tag("integration")
+@Tag("slow")
 @Timeout(600)
 class SharedChannelTest {
     private static final Logger ROOT_LOGGER = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Brings up the generated wg-quick files with the real tools, in two network namespaces. Requires root. */
-@Tag("host")
+@Tag("embedding")
 @Timeout(120)
 final class WgQuickConfigTest {
     private static final String KEY_FILE = "/run/node.key";

@@ -20,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -165,6 +166,7 @@ class AccessPolicyCommandTest extends ClusterTestBase {
     }
 
     @Test
+    @Tag("slow")
     void setsTestsExplainsAndRevertsPolicy() throws Exception {
         ManagerServer manager = cluster.init("m1");
         join(manager, "app-1");

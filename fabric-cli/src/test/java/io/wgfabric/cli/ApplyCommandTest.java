@@ -34,6 +34,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@code fabric apply} against real managers, using the example in the runbook and variations of it. */
@@ -147,6 +148,7 @@ class ApplyCommandTest extends ClusterTestBase {
     }
 
     @Test
+    @Tag("slow")
     void replacesPresentSectionsAndKeepsOmittedOnes() throws IOException {
         ManagerServer manager = bootstrap("m1");
         provision(manager, example);

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
@@ -24,6 +25,7 @@ class CommandTreeTest {
     }
 
     @Test
+    @Tag("slow")
     void partialTreeGivesSameHelpAndSuggestions() {
         CommandLine fullTree = RootCommand.commandLine();
         List<List<String>> paths = new ArrayList<>();

@@ -22,10 +22,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
 /** Tests {@code fabric flows}, and the dry runs that compare a policy with the recorded flows. */
+@Tag("slow")
 class FlowsCommandTest extends ClusterTestBase {
     private static final String POLICY =
             "rules: [{name: web-to-db, from: [tag:web], to: [tag:db, internet], ports: [tcp/5432]}]";

@@ -28,6 +28,7 @@ import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -284,6 +285,7 @@ class RootCommandTest {
     }
 
     @Test
+    @Tag("slow")
     void followsAuditLogWithoutGapsOrDuplicates() throws Exception {
         StringWriter out = new StringWriter();
         CommandLine commandLine = RootCommand.commandLine();
@@ -354,6 +356,7 @@ class RootCommandTest {
     }
 
     @Test
+    @Tag("slow")
     void toleratesSlowTlsHandshake() throws Exception {
         String file = Files.readString(cluster.dataDirectory("m1").resolve("operator.json"));
         int port = server.settings().port();
@@ -367,6 +370,7 @@ class RootCommandTest {
     }
 
     @Test
+    @Tag("slow")
     void watchStreamToleratesSlowTlsHandshake() throws Exception {
         LocalNodeStore manager = new LocalNodeStore(cluster.dataDirectory("m1").resolve("node"));
         try (DelayingProxy proxy = new DelayingProxy(server.settings().port(), Duration.ofMillis(2_500))) {

@@ -13,6 +13,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
@@ -36,6 +37,7 @@ class WatchOptionTest extends ClusterTestBase {
     }
 
     @Test
+    @Tag("slow")
     void printsEachChangeOnceWhenPiped() throws Exception {
         cluster.init("m1");
         String dataDir = root.resolve("m1").toString();

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Validates the systemd units with {@code systemd-analyze}, from Debian's {@code systemd} package. */
 @Timeout(120)
-@Tag("interop")
+@Tag("host")
 class SystemdUnitsTest {
     /** The worst allowed {@code systemd-analyze security} score, multiplied by 10. See deploy/systemd/README.md. */
     private static final String MAX_EXPOSURE = "24";

@@ -30,7 +30,7 @@ import tools.jackson.databind.JsonNode;
 
 /** Tests the web UI's accessibility with axe-core and with keyboard-only navigation. Saves a screenshot of each checked page in {@code target/screenshots}, for review. */
 @Timeout(300)
-@Tag("browser")
+@Tag("ui")
 class AccessibilityTest {
     private static final double TIMEOUT_MILLIS = 60_000;
     private static final int MAX_TAB_PRESSES = 60;

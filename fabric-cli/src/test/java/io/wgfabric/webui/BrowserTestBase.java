@@ -20,7 +20,7 @@ import tools.jackson.databind.JsonNode;
 
 /** Gives each test a manager and a page on which an admin is signed in. A console error fails the test. */
 @Timeout(300)
-@Tag("browser")
+@Tag("ui")
 abstract class BrowserTestBase {
     final HeadlessBrowser browser = new HeadlessBrowser();
     BrowserTestCluster fabric;

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Counts the clicks that common operator tasks take in the web UI. Each task starts from the overview page. */
 @Timeout(300)
-@Tag("browser")
+@Tag("ui")
 class CommonTasksBrowserTest {
     private static final String CLICK_COUNTER_SCRIPT =
             "() => { window.clicks = 0; addEventListener('click', (event) => window.clicks += event.isTrusted, true); }";

@@ -38,7 +38,7 @@ import tools.jackson.databind.JsonNode;
 
 /** Tests that every Grafana panel and alert rule has data. Requires the Debian package {@code prometheus}. */
 @Timeout(360)
-@Tag("interop")
+@Tag("monitoring")
 class DashboardQueriesTest {
     private static final Path DEPLOY = Path.of("..", "deploy");
     private static final Duration TIMEOUT = Duration.ofSeconds(60);

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Captures the screenshots for {@code docs/ui} in the directory set by {@code -Dui.screenshots=DIR}. */
 @Timeout(600)
-@Tag("browser")
+@Tag("ui")
 class DocumentationScreenshotsTest {
     private static final Path OUTPUT_DIR = Path.of(System.getProperty("ui.screenshots", "target/screenshots"));
     private static final long MAX_BYTES = 150 * 1024;
@@ -158,7 +158,6 @@ class DocumentationScreenshotsTest {
 
     /** Captures a screenshot of a 100-node cluster. This is slow, because one thread sends all heartbeats. */
     @Test
-    @Tag("screenshots")
     void capturesHundredNodeCluster() throws Exception {
         try (HeadlessBrowser browser = new HeadlessBrowser();
                 BrowserTestCluster fabric = startCluster("many", 3)) {

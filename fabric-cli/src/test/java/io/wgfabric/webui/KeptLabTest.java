@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Runs {@code ./fabric lab --keep} as an unprivileged user and follows {@code docs/tutorials/lab.md}. Writes {@code
  * lab.png} to the directory set by {@code -Dui.screenshots=DIR}.
  */
-@Tag("keptlab")
+@Tag("ui")
 @Timeout(value = 12, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class KeptLabTest {
     private static final Path ROOT = Path.of("..");

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 
 /** Tests OIDC sign-in against a real Keycloak, from a browser and from the CLI. Requires {@code -Pkeycloak}. */
-@Tag("keycloak")
+@Tag("identity")
 class KeycloakSignInTest extends AbstractProviderSignInTest<KeycloakTestServer> {
     KeycloakSignInTest() {
         super(new KeycloakTestServer());

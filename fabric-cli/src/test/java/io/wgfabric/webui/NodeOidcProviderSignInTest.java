@@ -9,7 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 
 /** Tests OIDC sign-in against npm's {@code oidc-provider}, which the stage {@code oidc-provider} installs. */
-@Tag("oidcprovider")
+@Tag("identity")
 class NodeOidcProviderSignInTest extends AbstractProviderSignInTest<IdentityProviderProcess> {
     NodeOidcProviderSignInTest() {
         super(new NodeOidcProvider());

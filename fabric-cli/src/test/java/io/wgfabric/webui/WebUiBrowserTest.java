@@ -40,7 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the web UI in a real browser against real managers. */
 @Timeout(300)
-@Tag("browser")
+@Tag("ui")
 class WebUiBrowserTest {
     private static final double TIMEOUT_MILLIS = 60_000;
 

@@ -46,7 +46,7 @@ class EmbeddedManagerTest extends EmbeddedManagerTestBase {
     }
 
     @Test
-    @Tag("integration")
+    @Tag("slow")
     void keepsOneClusterAcrossStartOrderRestartAndDiskLoss() throws IOException {
         EmbeddedManager third = start(3);
         EmbeddedManager first = start(1);

@@ -59,7 +59,7 @@ import org.springframework.web.client.RestClient;
 import org.springframework.web.reactive.function.client.WebClient;
 
 /** Tests the defaults of the starter in one application. */
-@Tag("spring")
+@Tag("embedding")
 @SpringBootTest(
         classes = PeerApplication.class,
         webEnvironment = SpringBootTest.WebEnvironment.DEFINED_PORT,

@@ -60,7 +60,7 @@ import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.client.RestClient;
 
 /** Starts applications that embed a manager, next to Spring Security's defaults. Their ports are fixed. */
-@Tag("spring")
+@Tag("embedding")
 @ExtendWith(OutputCaptureExtension.class)
 @Timeout(180)
 class ManagerAutoConfigurationTest {

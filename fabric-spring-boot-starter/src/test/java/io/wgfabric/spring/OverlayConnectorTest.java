@@ -42,7 +42,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.core.NestedExceptionUtils;
 
 /** Tests the connector without Spring. */
-@Tag("spring")
+@Tag("embedding")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(60)
 class OverlayConnectorTest {

@@ -66,7 +66,7 @@ import reactor.netty.http.HttpProtocol;
 import reactor.netty.transport.ProxyProvider;
 
 /** Starts and stops applications that join with a token. */
-@Tag("spring")
+@Tag("embedding")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @ExtendWith(OutputCaptureExtension.class)
 @Timeout(180)

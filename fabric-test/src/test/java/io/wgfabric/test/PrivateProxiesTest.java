@@ -171,7 +171,7 @@ final class PrivateProxiesTest {
 
     /** Requires root. */
     @Test
-    @Tag("proxies")
+    @Tag("userspace")
     void refusesOtherUser() throws Exception {
         assertRefused("setpriv --reuid nobody --regid nogroup --clear-groups");
     }

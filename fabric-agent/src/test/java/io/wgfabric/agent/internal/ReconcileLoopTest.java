@@ -61,6 +61,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -197,6 +198,7 @@ class ReconcileLoopTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void revokesAccessWhicheverStepFails(Step step) throws IOException, InterruptedException {
         addPeer();
         addPeer();

@@ -30,9 +30,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Reconciles an in-memory Secret with real managers. {@code .ci/kubernetes} covers the Kubernetes API. */
+@Tag("slow")
 class SecretReconcilerTest extends ClusterTestBase {
     private static final CreateTokenRequest PEERS = CreateTokenRequest.of(NodeRole.PEER, Duration.ofHours(24), 0);
 

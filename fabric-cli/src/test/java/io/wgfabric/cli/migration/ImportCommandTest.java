@@ -110,6 +110,7 @@ class ImportCommandTest {
         wg-portal ~ phone tablet ~ MTU 1380
         wireguard-manager ~ phone tablet ~ pool fd00:0:9::/64
         """)
+    @Tag("slow")
     void previewsImportsAndUndoes(String sample, String names, String planText) throws IOException {
         String text = SampleServers.read(sample);
         List<Object> before = state();
@@ -178,6 +179,7 @@ class ImportCommandTest {
     }
 
     @Test
+    @Tag("slow")
     void largeFileIsValidatedBeforeItsFirstPartIsImported() throws IOException {
         String text = SampleServers.read("algo")
                 + IntStream.range(256, 800)

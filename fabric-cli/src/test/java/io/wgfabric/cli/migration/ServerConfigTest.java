@@ -12,6 +12,7 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -162,6 +163,7 @@ class ServerConfigTest {
     }
 
     @Test
+    @Tag("slow")
     void mutatedFileIsRejectedClearlyOrAccountsForEveryPeer() throws IOException {
         List<String> samples = SampleServers.all();
         for (int seed = 0; seed < Integer.getInteger("fuzz.imports", 3000); seed++) {

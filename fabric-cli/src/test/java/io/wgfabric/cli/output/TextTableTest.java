@@ -11,6 +11,7 @@ import io.wgfabric.cli.admin.NodeCommand;
 import io.wgfabric.manager.client.model.NodeInfo;
 import io.wgfabric.manager.internal.server.ClusterTestBase;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class TextTableTest extends ClusterTestBase {
@@ -86,6 +87,7 @@ class TextTableTest extends ClusterTestBase {
     }
 
     @Test
+    @Tag("slow")
     void readCommandsSupportWideOutput() throws Exception {
         cluster.init("m1");
         assertExitCode(0, run("token create --role peer"));

@@ -37,9 +37,11 @@ import org.jgroups.protocols.UNICAST3;
 import org.jgroups.stack.Protocol;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests members that replicate through an application's channel. */
+@Tag("slow")
 final class ApplicationChannelTest extends ClusterTestBase {
     private final String channelName = UUID.randomUUID().toString();
     private final Map<String, JChannel> channels = new ConcurrentSkipListMap<>();

@@ -36,9 +36,11 @@ import org.jgroups.protocols.raft.AppendEntriesRequest;
 import org.jgroups.protocols.raft.RAFT;
 import org.jgroups.util.Util;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Attacks the replication port as a stranger, and the other members as a compromised one. */
+@Tag("slow")
 final class ConnectionSecurityTest extends ClusterTestBase {
     private static final int TLS_ALERT = 21;
     private static final AtomicBoolean deserialized = new AtomicBoolean();

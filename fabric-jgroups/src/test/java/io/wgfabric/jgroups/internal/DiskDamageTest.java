@@ -14,9 +14,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.jgroups.protocols.raft.RaftHeader;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests clusters in which a disk loses what was not synced, or damages what was. */
+@Tag("slow")
 final class DiskDamageTest extends ClusterTestBase {
     private static final short PRE_VOTE_RESPONSE = 3007;
 

@@ -30,9 +30,11 @@ import java.util.stream.Stream;
 import org.jgroups.protocols.raft.AppendEntriesRequest;
 import org.jgroups.protocols.raft.RAFT;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests three voters under faults of messages, processes and disks. */
+@Tag("slow")
 final class FaultToleranceTest extends ClusterTestBase {
     private static final short REDIRECT_PROTOCOL_ID = 522;
 

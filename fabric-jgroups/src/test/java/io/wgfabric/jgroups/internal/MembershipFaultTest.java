@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * receives, or an append to its log. The fault strikes at the first step, then at the second in a repetition of the
  * change, and so on until the change completes before the fault.
  */
-@Tag("raftstress")
+@Tag("raft-stress")
 final class MembershipFaultTest extends ClusterTestBase {
     private static final int MAX_STEPS = 200;
 

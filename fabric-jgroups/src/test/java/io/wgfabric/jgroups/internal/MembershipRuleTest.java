@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Removes each of the two rules on which the safety of generations rests from the source code, and shows that a test
  * of {@link MembershipTest} then fails.
  */
-@Tag("integration")
+@Tag("slow")
 final class MembershipRuleTest {
     private static final String SOURCES = "fabric-jgroups/src/main/java/io/wgfabric/jgroups/internal/";
 

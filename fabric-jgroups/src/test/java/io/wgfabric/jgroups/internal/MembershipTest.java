@@ -19,9 +19,11 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests changes of the voters. {@link MembershipFaultTest} interrupts them at every step. */
+@Tag("slow")
 final class MembershipTest extends ClusterTestBase {
     @Test
     void growsFromOneToFiveVotersAndShrinksAgainUnderLoad() throws Exception {

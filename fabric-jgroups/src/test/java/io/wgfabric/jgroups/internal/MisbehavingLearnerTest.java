@@ -17,9 +17,11 @@ import org.jgroups.Message;
 import org.jgroups.protocols.PingHeader;
 import org.jgroups.protocols.raft.AppendEntriesResponse;
 import org.jgroups.protocols.raft.AppendResult;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that a member with a valid certificate but without a vote cannot harm the voters. */
+@Tag("slow")
 final class MisbehavingLearnerTest extends ClusterTestBase {
     /** Makes a new learner send a message to the only voter, and returns that voter once it has received it. */
     private Member receiveFromLearner(Message message) throws Exception {

@@ -94,12 +94,13 @@ final class RaftStressTest extends ClusterTestBase {
     }
 
     @Test
+    @Tag("slow")
     void keepsItsInvariantsInAShortRun() throws Exception {
         run(100);
     }
 
     @Test
-    @Tag("raftstress")
+    @Tag("raft-stress")
     void keepsItsInvariantsInALongRun() throws Exception {
         run(Integer.getInteger("stress.elections", 10_000));
     }

@@ -28,6 +28,7 @@ import org.jgroups.protocols.raft.AppendEntriesResponse;
 import org.jgroups.protocols.raft.RAFT;
 import org.jgroups.protocols.raft.RaftHeader;
 import org.jgroups.protocols.raft.election.VoteRequest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -36,6 +37,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Runs each scenario on unmodified jgroups-raft, where the defect must occur, and on this engine, where it must not. If
  * a new jgroups-raft release fixes a defect, its test fails, and the workaround can be reconsidered.
  */
+@Tag("slow")
 final class StockDefectsTest {
     enum Engine {
         STOCK,

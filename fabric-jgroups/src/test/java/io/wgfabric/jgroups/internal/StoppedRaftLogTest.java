@@ -16,9 +16,11 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import org.jgroups.protocols.raft.RAFT;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the creation of a cluster, and its recovery from one member. */
+@Tag("slow")
 final class StoppedRaftLogTest extends ClusterTestBase {
     private List<String> recover(String id) throws IOException {
         var replica = new CommandRecordingReplica();

@@ -34,7 +34,7 @@ import tools.jackson.databind.JsonNode;
  * joins and a rotation of the netmap signing key. The results are printed and written to {@code
  * target/dos/attackers.txt}.
  */
-@Tag("dos")
+@Tag("attacks")
 final class DosAttackImpactTest {
     private static final int REQUESTS = 1_000;
     private static final int JOINS = 10;

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
  * Compares a real agent that sees 30 nodes with one that sees {@code -Dfabric.members=10000}. The latter then wakes {@code
  * -Dfabric.peers=100} real peers at once, as a monitoring host does. The other nodes have joined, but do not run.
  */
-@Tag("large-netmap")
+@Tag("agents")
 final class LargeNetmapTest extends NamespaceTestBase {
     private static final int SMALL_CLUSTER = 30;
     private static final int FIRST_PACKETS = 5;

@@ -39,7 +39,7 @@ import tools.jackson.databind.JsonNode;
  *   <li>{@code -Dfabric.heap=256m}: heap size of each manager
  * </ul>
  */
-@Tag("dos")
+@Tag("attacks")
 final class SustainedDosAttackTest {
 
     private static final long WRITE_INTERVAL_NANOS = Duration.ofSeconds(5).toNanos();

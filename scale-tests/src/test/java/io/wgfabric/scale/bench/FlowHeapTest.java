@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Floods a flow history in a JVM that has only the heap that docs/reference/limits.md states. */
-@Tag("abuse")
+@Tag("attacks")
 class FlowHeapTest {
     @Test
     void floodAndQueriesFitInTheStatedHeap(@TempDir Path directory) throws Exception {

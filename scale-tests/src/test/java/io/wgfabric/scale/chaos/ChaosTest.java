@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  *   <li>{@code -Dchaos.seed=N}: repeat the random choices of an earlier run, as far as process timing allows
  * </ul>
  */
-@Tag("chaos")
+@Tag("managers")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class ChaosTest {
     private static final int DEFAULT_SECONDS = 60;

@@ -39,7 +39,7 @@ import tools.jackson.databind.JsonNode;
  * (a one-off key used twice). {@code -Dfabric.joins.rounds} sets the number of rounds.
  */
 @Timeout(1_800)
-@Tag("integration")
+@Tag("slow")
 class SingleUseTokenTest {
     private static final int ROUNDS = Integer.getInteger("fabric.joins.rounds", 1);
     private static final int JOINS = 200;

@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * address pool is in 100.64.0.0/10, as in older clusters, because more software conflicts with that range.
  * The coexistence stage in .ci/stages lists the required packages. {@code -Dneighbours=UFW,DOCKER} selects cases.
  */
-@Tag("coexistence")
+@Tag("host")
 final class SoftwareCoexistenceTest extends NamespaceTestBase {
     private static final Duration PING_INTERVAL = Duration.ofMillis(50);
     private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(20);

@@ -24,7 +24,7 @@ import tools.jackson.databind.JsonNode;
  *       only an outage of at least 200 s shows that pairs can rekey without a manager
  * </ul>
  */
-@Tag("dataplane")
+@Tag("managers")
 final class ControlPlaneOutageTest {
     private static final Duration OUTAGE_DURATION = Duration.ofSeconds(Integer.getInteger("fabric.outage.seconds", 30));
 

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.TestMethodOrder;
  *   <li>{@code -Dfabric.seed=N}: repeat the kill times of an earlier run, as far as process timing allows
  * </ul>
  */
-@Tag("dataplane")
+@Tag("keys")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class KeyRotationPacketLossTest {

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.TestMethodOrder;
  *   <li>{@code -Dfabric.evicted.rounds=10}: repetitions of each scenario; default 2
  * </ul>
  */
-@Tag("dataplane")
+@Tag("nodes")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class NodeEvictionTest {

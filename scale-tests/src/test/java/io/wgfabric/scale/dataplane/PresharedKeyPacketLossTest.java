@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /** Verifies that enabling, rotating and disabling pre-shared keys loses no packets between peers. */
-@Tag("dataplane")
+@Tag("keys")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class PresharedKeyPacketLossTest {
 

@@ -40,7 +40,7 @@ import tools.jackson.databind.JsonNode;
  * report their {@code os} in a new heartbeat field. At the next feature level, a new command stores it in the node, from
  * where it reaches the netmap. The patch also rewords the audit message of a join.
  */
-@Tag("upgrade")
+@Tag("packages")
 final class RollingUpgradeTest {
     private static final Path PACKAGES = Path.of("../target/packages");
     private static final String NEXT_VERSION = "99.0.0";

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Tests that a node rejects a userspace WireGuard implementation for its behavior. The implementation is wireguard-go
  * behind a filter that edits its configuration protocol. Requires socat.
  */
-@Tag("dataplane")
+@Tag("host")
 final class UserspaceConformanceTest extends NamespaceTestBase {
     private static final String IMPLEMENTATION = """
             #!/bin/sh

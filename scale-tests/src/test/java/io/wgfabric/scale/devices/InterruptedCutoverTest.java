@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Interrupts a cutover at each of its steps. Afterward, exactly one of the two servers must serve the clients. */
-@Tag("cutover")
+@Tag("migration")
 final class InterruptedCutoverTest extends MigrationTestBase {
     private static final List<String> STEPS = List.of(
             "ACTION", "Waiting for the agent", "Stopping the old server", "Waiting for the gateway", "Reconnecting");

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Verifies that running agents release a removed pool, so that another WireGuard server can use it again. */
-@Tag("devices")
+@Tag("routes")
 final class PoolRemovalRoutingTest extends NamespaceTestBase {
     private static final String POOL = "10.8.0.0/24";
 

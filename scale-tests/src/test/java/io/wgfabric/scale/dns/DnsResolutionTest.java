@@ -7,6 +7,7 @@ import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.internal.cluster.NodeDriver;
 import io.wgfabric.simulation.internal.machine.Durations;
 import io.wgfabric.simulation.internal.machine.JavaCommandLineBuilder;
+import io.wgfabric.simulation.internal.machine.ParallelTaskRunner;
 import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -137,8 +138,11 @@ final class DnsResolutionTest extends NamespaceTestBase {
     @Test
     void resolvesManyRecordsWithAndWithoutManagers() {
         cluster.runCliJson("node", "approve", "db");
-        IntStream.range(0, RECORDS)
-                .forEach(n -> cluster.restClient()
+        // Concurrent changes share a netmap update, so the agents need not rewrite their hosts files for each.
+        ParallelTaskRunner.map(
+                IntStream.range(0, RECORDS).boxed().toList(),
+                32,
+                n -> cluster.restClient()
                         .sendWithRetry("POST", "/v1/dns/records", Map.of("name", "r" + n, "target", "db")));
         awaitOutput(nodes.values(), "getent ahostsv4 r" + (RECORDS - 1), db.v4());
         resolveAllRecords("up");

@@ -20,13 +20,15 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Fails the build if a test, benchmark, Maven profile or CI script would never run in {@code .ci/full}.
+ * Fails the build if a test, benchmark, Maven profile or CI script would never run in {@code .ci/run},
+ * {@code .ci/full} or {@code .ci/load}.
  *
  * <p>It reads sources, because the test classes of other modules are not on this class path.
  */
 final class CiStageCoverageTest {
     private static final Path ROOT = Path.of("..");
     private static final Path BENCHMARKS = ROOT.resolve("scale-tests/src/test/java/io/wgfabric/scale/bench");
+    private static final List<String> TIERS = List.of("run", "full", "load");
     private static final Pattern TEST_METHOD =
             Pattern.compile("@[\\w.]*\\b(Test|ParameterizedTest|RepeatedTest|TestFactory|TestTemplate)\\b");
 
@@ -46,22 +48,38 @@ final class CiStageCoverageTest {
         assertEquals(List.of(), misnamed, "Surefire runs only classes whose name ends in Test");
     }
 
+    /** A stage must select the tag by itself, so that a repetition of some tests elsewhere does not count. */
     @Test
     void everyTagOfEveryModuleHasAStage() {
+        Set<String> suites = matches("\\bsuite ([\\w-]+ [\\w,-]+)(?!.*-Dtest=)", stages);
         for (Path module : modules) {
-            Set<String> tags = new TreeSet<>();
-            testSources(module).forEach(file -> tags.addAll(matches("@[\\w.]*\\bTag\\((.+?)\\)", read(file))));
-            for (String call : matches("\\bsuite ('[^']+' \\S+|\\S+ \\S+)", stages)) {
-                assertFalse(
-                        call.matches(".*& *[^! ].*"), "tag expression selects only some tests of a tag: suite " + call);
-                int split = call.lastIndexOf(' ');
-                if (isInReactor(module, matches("([\\w-]+)", call.substring(split)))) {
-                    matches("(?<![!\\w-])([\\w-]+)", call.substring(0, split))
-                            .forEach(tag -> tags.remove('"' + tag + '"'));
+            Set<String> tags = tags(module);
+            for (String suite : suites) {
+                String[] tagAndModules = suite.split(" ", 2);
+                if (isInReactor(module, matches("([\\w-]+)", tagAndModules[1]))) {
+                    tags.remove('"' + tagAndModules[0] + '"');
                 }
             }
             assertEquals(Set.of(), tags, "tags in " + name(module) + " that no 'suite' in .ci/stages selects");
         }
+    }
+
+    @Test
+    void everySuiteSelectsATagThatExists() {
+        assertContainsAll(
+                modules.stream()
+                        .flatMap(module -> tags(module).stream())
+                        .map(tag -> tag.replace("\"", ""))
+                        .toList(),
+                matches("\\bsuite ([\\w-]+) ", stages),
+                "tags in .ci/stages that no test has");
+    }
+
+    /** Returns the arguments of the module's {@code Tag} annotations as they are written, with their quotes. */
+    private static Set<String> tags(Path module) {
+        return testSources(module).stream()
+                .flatMap(file -> matches("@[\\w.]*\\bTag\\((.+?)\\)", read(file)).stream())
+                .collect(toCollection(TreeSet::new));
     }
 
     /** Returns whether {@code mvn -pl SELECTED -am} includes the module. */
@@ -113,19 +131,19 @@ final class CiStageCoverageTest {
     }
 
     @Test
-    void everyStageIsInTheFullRun() {
-        Set<String> lanes = matches("(?m)^\\w+=\\(([\\w\\s-]+)\\)", read(ROOT.resolve(".ci/full")));
+    void everyStageIsInExactlyOneTier() {
+        List<String> listed = TIERS.stream()
+                .flatMap(tier -> matches("(?m)^stage ([\\w-]+) ", read(ROOT.resolve(".ci/" + tier))).stream())
+                .sorted()
+                .toList();
 
-        assertContainsAll(
-                matches("([\\w-]+)", String.join(" ", lanes)),
-                matches("(?m)^stage_([\\w-]+)\\(", stages),
-                "stages that .ci/full does not list");
+        assertEquals(List.copyOf(matches("(?m)^stage_([\\w-]+)\\(", stages)), listed);
     }
 
     @Test
     void everyScriptIsCalled() {
         Set<String> called = matches("\\.ci/([\\w.-]+)", scripts());
-        called.addAll(Set.of("run", "full"));
+        called.addAll(TIERS);
         Set<String> all = list(ROOT.resolve(".ci")).stream()
                 .map(CiStageCoverageTest::name)
                 .collect(toCollection(TreeSet::new));

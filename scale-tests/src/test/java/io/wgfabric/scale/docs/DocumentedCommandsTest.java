@@ -115,8 +115,7 @@ final class DocumentedCommandsTest {
     @Test
     void commandsInProseAreExecuted() throws IOException {
         List<String> lines = new ArrayList<>(RUN_BY_OTHER_TESTS);
-        for (Path page : Stream.concat(RunbookTest.pages().stream(), RunbookTest.drills().stream())
-                .toList()) {
+        for (Path page : RunbookTest.pages()) {
             MarkdownCommandParser.read(page).entries().forEach(entry -> lines.add(entry.command()));
         }
         List<Set<String>> executed = lines.stream()

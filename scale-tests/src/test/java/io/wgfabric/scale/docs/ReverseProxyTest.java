@@ -29,7 +29,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /** Runs the manager options and the configurations of docs/runbook/reverse-proxy.md with Caddy and nginx. */
-@Tag("reverse-proxy")
+@Tag("api")
 final class ReverseProxyTest extends NamespaceTestBase {
     private static final String URL = "https://vpn.example.com";
     private static final String TERMINATED = "terminates TLS there";

@@ -15,13 +15,16 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Runs every documentation page that has a transcript on its own new hosts. Each command's output must match the page.
+ * A page runs in the stage of the feature that it describes.
  * {@link MarkdownCommandParser} describes the syntax. {@code -Drunbook.page=dns} selects one page, and
  * {@code -Drunbook.write=true} updates the pages with the actual output.
  */
@@ -31,45 +34,140 @@ final class RunbookTest {
 
     private final Map<Entry, Entry> updatedEntries = new HashMap<>();
 
+    /** Returns the pages that have a transcript. Drills are such pages that are not part of the documentation. */
     static List<Path> pages() throws IOException {
-        return transcripts(Stream.concat(
-                Stream.of(Path.of("..", "README.md")), RepositoryFiles.list(Path.of("..", "docs")).stream()));
-    }
-
-    static List<Path> drills() throws IOException {
-        return transcripts(RepositoryFiles.list(Path.of("src", "test", "resources")).stream());
-    }
-
-    private static List<Path> transcripts(Stream<Path> files) throws IOException {
+        List<Path> files = new ArrayList<>(List.of(Path.of("..", "README.md")));
+        files.addAll(RepositoryFiles.list(Path.of("..", "docs")));
+        files.addAll(RepositoryFiles.list(Path.of("src", "test", "resources")));
         List<Path> pages = new ArrayList<>();
-        for (Path file : files.filter(path -> path.toString().endsWith(".md")).toList()) {
-            if (!MarkdownCommandParser.read(file).entries().isEmpty()) {
+        for (Path file : files) {
+            if (file.toString().endsWith(".md")
+                    && !MarkdownCommandParser.read(file).entries().isEmpty()) {
                 pages.add(file);
             }
         }
         return pages;
     }
 
-    @Tag("runbook")
-    @TestFactory
-    Stream<DynamicTest> commandOutputMatchesPage() throws IOException {
-        return selected(pages());
+    private static String name(Path page) {
+        return RepositoryFiles.name(page).replace(".md", "");
     }
 
-    @Tag("drills")
-    @TestFactory
-    Stream<DynamicTest> commandOutputMatchesDrill() throws IOException {
-        return selected(drills());
+    @Test
+    void everyPageIsInOneStage() throws IOException {
+        List<String> listed = Stream.of(RunbookTest.class.getDeclaredMethods())
+                .map(method -> method.getAnnotation(ValueSource.class))
+                .filter(Objects::nonNull)
+                .flatMap(names -> Stream.of(names.strings()))
+                .sorted()
+                .toList();
+
+        assertEquals(pages().stream().map(RunbookTest::name).sorted().toList(), listed);
     }
 
-    private Stream<DynamicTest> selected(List<Path> pages) {
-        return pages.stream()
-                .filter(page -> SELECTED_PAGE.isEmpty() || page.endsWith(SELECTED_PAGE + ".md"))
-                .map(page -> DynamicTest.dynamicTest(page.toString(), () -> runPage(page)));
+    @Tag("managers")
+    @ParameterizedTest
+    @ValueSource(strings = {"high-availability", "backup-and-recovery", "disk-loss-drill", "restore-drill"})
+    void managers(String page) throws IOException {
+        run(page);
+    }
+
+    @Tag("nodes")
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"README", "quick-start", "install", "tokens-and-nodes", "troubleshooting", "prose-commands-drill"
+            })
+    void nodes(String page) throws IOException {
+        run(page);
+    }
+
+    @Tag("keys")
+    @ParameterizedTest
+    @ValueSource(strings = "key-rotation")
+    void keys(String page) throws IOException {
+        run(page);
+    }
+
+    @Tag("policy")
+    @ParameterizedTest
+    @ValueSource(strings = "access-policy")
+    void policy(String page) throws IOException {
+        run(page);
+    }
+
+    @Tag("dns")
+    @ParameterizedTest
+    @ValueSource(strings = "dns")
+    void dns(String page) throws IOException {
+        run(page);
+    }
+
+    @Tag("routes")
+    @ParameterizedTest
+    @ValueSource(strings = "subnet-routers-and-exit-nodes")
+    void routes(String page) throws IOException {
+        run(page);
+    }
+
+    @Tag("devices")
+    @ParameterizedTest
+    @ValueSource(strings = "devices")
+    void devices(String page) throws IOException {
+        run(page);
+    }
+
+    @Tag("migration")
+    @ParameterizedTest
+    @ValueSource(strings = "migrate-wireguard-server")
+    void migration(String page) throws IOException {
+        run(page);
+    }
+
+    @Tag("services")
+    @ParameterizedTest
+    @ValueSource(strings = "services")
+    void services(String page) throws IOException {
+        run(page);
+    }
+
+    @Tag("identity")
+    @ParameterizedTest
+    @ValueSource(strings = {"operators", "single-sign-on", "employee-devices", "off-boarding", "workload-identity"})
+    void identity(String page) throws IOException {
+        run(page);
+    }
+
+    @Tag("monitoring")
+    @ParameterizedTest
+    @ValueSource(strings = {"monitoring", "flow-logs", "audit-log"})
+    void monitoring(String page) throws IOException {
+        run(page);
+    }
+
+    @Tag("userspace")
+    @ParameterizedTest
+    @ValueSource(strings = "userspace")
+    void userspace(String page) throws IOException {
+        run(page);
+    }
+
+    @Tag("api")
+    @ParameterizedTest
+    @ValueSource(strings = {"tls", "declarative-configuration"})
+    void api(String page) throws IOException {
+        run(page);
+    }
+
+    private void run(String name) throws IOException {
+        if (SELECTED_PAGE.isEmpty() || SELECTED_PAGE.equals(name)) {
+            runPage(pages().stream()
+                    .filter(page -> name(page).equals(name))
+                    .findFirst()
+                    .orElseThrow());
+        }
     }
 
     private void runPage(Path page) throws IOException {
-        updatedEntries.clear();
         MarkdownCommandParser document = MarkdownCommandParser.read(page);
         assertEquals(List.of(), document.orphanedLines(), "indented lines that are not part of any command");
         List<String> failures = new ArrayList<>();

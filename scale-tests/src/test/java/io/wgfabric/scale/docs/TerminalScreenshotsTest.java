@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
  * Renders docs/terminal/node-list.svg from a real cluster. The image is written to {@code
  * target/screenshots}, or to the directory in {@code -Dterminal.screenshots}.
  */
-@Tag("screenshots")
+@Tag("ui")
 final class TerminalScreenshotsTest {
     private static final Path OUTPUT_DIRECTORY =
             Path.of(System.getProperty("terminal.screenshots", "target/screenshots"));

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests local commands on nodes that are running, hung or stopped. Requires root, nft, setpriv and socat. */
-@Tag("features")
+@Tag("nodes")
 final class LocalApiTest extends NamespaceTestBase {
     private static final int ROOT = 0;
     private static final int NOBODY = 65534;

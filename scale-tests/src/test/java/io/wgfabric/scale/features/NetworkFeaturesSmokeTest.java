@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
  * Tests each network feature with real TCP connections on one shared cluster. Failure modes are covered by each
  * feature's own suite. Requires root, nft, socat and dig.
  */
-@Tag("features")
+@Tag("smoke")
 final class NetworkFeaturesSmokeTest extends NamespaceTestBase {
     private static final int HTTP = 80;
     private static final int POSTGRES = 5432;
@@ -178,8 +178,14 @@ final class NetworkFeaturesSmokeTest extends NamespaceTestBase {
         assertTrue(hub.countedPackets("lab-hub") > 0, "hub must have forwarded the connection");
 
         cluster.runCliJson("mesh", "set", "--topology", "mesh");
-        table.addRow(
-                "mesh topology", await("the direct path to be restored", () -> web.isDirect(db) && db.isDirect(web)));
+        table.addRow("mesh topology", awaitDirectPath(web, db));
+    }
+
+    /** Sends pings, because an idle pair has no path. */
+    private static Duration awaitDirectPath(NodeDriver from, NodeDriver to) {
+        return await(
+                "a direct path from " + from + " to " + to,
+                () -> from.reaches(to.v4()) && from.isDirect(to) && to.isDirect(from));
     }
 
     /**
@@ -189,7 +195,7 @@ final class NetworkFeaturesSmokeTest extends NamespaceTestBase {
     @Order(6)
     @Test
     void removedPeerIsLockedOutWithoutItsCooperation() {
-        await("the laptop to have a direct path", () -> laptop.isDirect(db) && db.isDirect(laptop));
+        awaitDirectPath(laptop, db);
         String key = laptop.publicKey();
         laptop.kill();
         awaitConnection(laptop, db.v4(), POSTGRES, laptop.v4());

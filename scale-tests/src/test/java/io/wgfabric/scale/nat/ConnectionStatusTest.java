@@ -22,7 +22,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 
 /** Verifies that the CLI and every manager tell the truth about idle, direct, relayed and broken tunnels. */
-@Tag("status")
+@Tag("connections")
 final class ConnectionStatusTest extends NamespaceTestBase {
     private static final String BLOCK_UDP = """
             table inet lab-no-udp {

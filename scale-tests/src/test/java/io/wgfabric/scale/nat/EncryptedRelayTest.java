@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
  *
  * <p>{@code -Dfabric.ping.millis} sets the interval between pings, by default 20.
  */
-@Tag("relay")
+@Tag("relays")
 final class EncryptedRelayTest extends NamespaceTestBase {
     private static final Duration PING_INTERVAL = Duration.ofMillis(Integer.getInteger("fabric.ping.millis", 20));
     private static final Duration GRID_PING_INTERVAL = PING_INTERVAL.multipliedBy(5);

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
  * Verifies the advice of {@code fabric doctor} and of the documentation on awkward networks. The manager is behind a port
  * mapping without hairpin NAT, which at first forwards only TCP. Each peer is behind a router that only masquerades.
  */
-@Tag("wan")
+@Tag("nat")
 final class MisleadingAdviceTest extends NamespaceTestBase {
     private static final String MASQUERADE = """
             table ip lab-nat {

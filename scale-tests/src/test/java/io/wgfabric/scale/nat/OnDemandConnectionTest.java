@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
  * cluster has two public peers, two behind NATs, and one behind a symmetric NAT, so each round wakes 10 pairs.
  * {@code -Dondemand.rounds=N} sets the number of rounds.
  */
-@Tag("ondemand")
+@Tag("connections")
 final class OnDemandConnectionTest extends NamespaceTestBase {
     private static final int ROUNDS = Integer.getInteger("ondemand.rounds", 18);
 

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@code fabric mesh set --relay-rate} with real traffic. Requires iperf3. */
-@Tag("abuse")
+@Tag("relays")
 final class RelayRateTest extends NamespaceTestBase {
     private final NodeDriver server = cluster.addPeer(addHostBehindNat("server", NatRouter.Mapping.INDEPENDENT));
     private final NodeDriver relayed = cluster.addPeer(withoutUdp(addHost("relayed")));

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the choice of paths on links with delay. The stage kernel-wan runs it on kernel WireGuard. */
-@Tag("wan")
+@Tag("relays")
 final class WideAreaPathTest extends NamespaceTestBase {
     private static final Duration PING_INTERVAL = Duration.ofMillis(50);
 

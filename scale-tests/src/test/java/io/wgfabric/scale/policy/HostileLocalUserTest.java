@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that an unprivileged user on a node cannot keep a removal, a policy or a key rotation from taking effect. */
-@Tag("abuse")
+@Tag("policy")
 final class HostileLocalUserTest extends NamespaceTestBase {
     private static final int PORT = 5432;
 

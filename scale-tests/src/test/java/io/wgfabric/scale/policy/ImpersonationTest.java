@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that a guest cannot obtain the traffic of a removed database, and that old messages have no effect. */
-@Tag("abuse")
+@Tag("policy")
 final class ImpersonationTest extends NamespaceTestBase {
     /** Prints the STUN binding requests that arrive from an address, in hexadecimal. */
     private static final String RECORD_CHECKS = """

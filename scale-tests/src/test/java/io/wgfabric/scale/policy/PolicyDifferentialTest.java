@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
  * destination, in both address families and both directions of a connection. {@code -Dpolicy.seed} selects the policies,
  * and {@code -Dpolicy.rounds} their number per test. The flow logs must match that traffic too.
  */
-@Tag("differential")
+@Tag("policy")
 final class PolicyDifferentialTest {
     private static final long SEED = Long.getLong("policy.seed", 1);
     private static final int ROUNDS = Integer.getInteger("policy.rounds", 3);

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
 /** Tests that the failure of an idle node is detected promptly. Idle nodes skip heartbeats and reconcile passes. */
-@Tag("presence")
+@Tag("nodes")
 final class IdleNodeFailureDetectionTest extends NamespaceTestBase {
 
     private static final int PEERS = 18;

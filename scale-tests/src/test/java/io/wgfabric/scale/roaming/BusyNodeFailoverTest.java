@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests nodes that have enough active peers to rely on WireGuard's counters instead of checks. */
-@Tag("roaming")
+@Tag("connections")
 final class BusyNodeFailoverTest extends NamespaceTestBase {
     private static final String PAIR_RULE =
             "table inet lab-pair { chain c { type filter hook forward priority 0; ip saddr %s ip daddr %s %s; }; }";

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests failover from a direct path to a relay and back. A firewall on one of the two peers blocks the direct path. */
-@Tag("roaming")
+@Tag("connections")
 final class DirectPathFailoverTest extends NamespaceTestBase {
     /** The number of failovers. {@code -Ddirect.rounds=20} produces the figure in docs/concepts/performance.md. */
     private static final int ROUNDS = Integer.getInteger("direct.rounds", 4);

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests agents that configure a peer only when it is used, as they do in a large cluster. */
-@Tag("lazy-peers")
+@Tag("connections")
 final class LazyPeersTest extends NamespaceTestBase {
     private final NodeDriver node = addLazyPeer(addHost("node"));
 

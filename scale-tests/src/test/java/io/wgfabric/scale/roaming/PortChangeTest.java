@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@code fabric peer set-port} on a manager and on a peer behind a NAT. */
-@Tag("roaming")
+@Tag("connections")
 final class PortChangeTest extends NamespaceTestBase {
     PortChangeTest() {
         super(1, "port changed on", "longest outage");

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the choice of WireGuard ports on hosts that already run a WireGuard server. */
-@Tag("roaming")
+@Tag("connections")
 final class PortConflictTest extends NamespaceTestBase {
     PortConflictTest() {
         super(1, "node beside a server", "direct path after");

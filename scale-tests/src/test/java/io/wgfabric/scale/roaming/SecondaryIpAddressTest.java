@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Verifies that a node is reachable at a secondary address of its host, such as a cloud provider's floating IP. */
-@Tag("roaming")
+@Tag("connections")
 final class SecondaryIpAddressTest extends NamespaceTestBase {
     private static final Address FLOATING_IP = Address.parse("203.0.113.9");
 

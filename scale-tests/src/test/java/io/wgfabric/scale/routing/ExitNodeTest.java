@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
  * Tests that a peer reaches the internet through an exit node. No traffic may leak over the peer's own uplink. The
  * "internet" is a host to which only the exit node has a route.
  */
-@Tag("routing")
+@Tag("routes")
 final class ExitNodeTest extends NamespaceTestBase {
     private static final Address WEB = Address.parse("192.0.2.77");
     private static final Address WEB_V6 = Address.parse("2001:db8:77::2");

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the hub-and-spoke topology. Three managers are the hubs. One of the two spokes is a subnet router. */
-@Tag("routing")
+@Tag("routes")
 final class HubAndSpokeTest extends NamespaceTestBase {
     private final NodeDriver spoke = addPeer("s1");
     private final NodeDriver router = addPeer("s2");

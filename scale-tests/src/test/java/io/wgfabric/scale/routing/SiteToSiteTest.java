@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
  * office (192.168.7.9) -- r1, r2 (keepalived) == r3 -- shop (192.168.8.9)
  * </pre>
  */
-@Tag("routing")
+@Tag("routes")
 final class SiteToSiteTest extends NamespaceTestBase {
     private static final String OFFICE_SUBNETS = "192.168.7.0/24,fd00:7::/64";
     private static final String SHOP_SUBNETS = "192.168.8.0/24,fd00:8::/64";

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests failover between two routers for the same subnet. */
-@Tag("routing")
+@Tag("routes")
 final class SubnetRouterFailoverTest extends NamespaceTestBase {
     /** The number of times that the failover is repeated. {@code -Dsite.rounds=20} runs the test at full scale. */
     private static final int ROUNDS = Integer.getInteger("site.rounds", 2);

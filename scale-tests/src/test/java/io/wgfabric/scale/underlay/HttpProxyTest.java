@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
  * Tests a peer that can open TCP connections only to an HTTP proxy, and cannot resolve the manager's name. The first
  * address of the proxy's name is dead. Requires tinyproxy.
  */
-@Tag("underlay")
+@Tag("connections")
 final class HttpProxyTest extends NamespaceTestBase {
     private static final String MANAGER = "manager.example";
     private static final String PASSWORD = "open-sesame";

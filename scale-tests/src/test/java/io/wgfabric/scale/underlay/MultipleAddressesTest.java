@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests hosts that can reach only one of the addresses of the manager's name. Requires socat. */
-@Tag("underlay")
+@Tag("connections")
 final class MultipleAddressesTest extends NamespaceTestBase {
     private static final String MANAGER = "manager.example";
     private static final Address MANAGER_V6 = Address.parse("2001:db8:1::1");

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests what the flow logs hold after long-lived connections, a port scan, and the end of a node. */
-@Tag("userspace")
+@Tag("monitoring")
 final class FlowRecordingTest extends ThreePeerTestBase {
     private static final int SCANNED_PORTS = 5_000;
 

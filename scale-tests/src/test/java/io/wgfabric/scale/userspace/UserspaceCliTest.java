@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs {@code fabric peer join --userspace} as an unprivileged user, with curl and socat against an ordinary node. */
-@Tag("proxies")
+@Tag("userspace")
 final class UserspaceCliTest extends NamespaceTestBase {
     private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(3);
     private static final String HTTP_SERVER = """

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that a guest with access to one port of a userspace peer cannot take its connections or its memory. */
-@Tag("abuse")
+@Tag("attacks")
 final class UserspaceExhaustionTest extends NamespaceTestBase {
     /** Accepts connections on a port, greets them, and never reads. */
     private static final String SERVE = """

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
  * Connects a userspace peer in every kind of network to an agent and to a userspace peer in every kind. Requires
  * tinyproxy.
  */
-@Tag("userspacenat")
+@Tag("userspace")
 final class UserspaceNatGridTest extends UserspaceTestBase {
     /** The port to which the routers apply their mapping behavior. */
     private static final int WIREGUARD_PORT = 51_820;

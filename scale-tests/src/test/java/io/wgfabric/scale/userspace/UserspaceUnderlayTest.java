@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Connects userspace peers on IPv6-only, dual-stack and IPv4-only hosts with each other and with an IPv6-only agent. */
-@Tag("userspacenat")
+@Tag("userspace")
 final class UserspaceUnderlayTest extends UserspaceTestBase {
     private static final String MANAGER = "manager.example";
     private static final Address MANAGER_V6 = Address.parse("2001:db8:1::1");

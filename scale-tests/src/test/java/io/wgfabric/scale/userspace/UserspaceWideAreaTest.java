@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the choice of paths between two userspace peers on a link with delay. */
-@Tag("wan")
+@Tag("userspace")
 final class UserspaceWideAreaTest extends UserspaceTestBase {
     private static final Duration INTERVAL = Duration.ofMillis(10);
 

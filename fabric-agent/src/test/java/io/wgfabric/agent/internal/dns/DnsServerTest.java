@@ -40,6 +40,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -254,6 +255,7 @@ final class DnsServerTest {
     }
 
     @Test
+    @Tag("slow")
     void portIsFreeWhenCloseReturns() throws IOException {
         for (int i = 0; i < 200; i++) {
             start(DNS, 1);

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests the agent's firewall allow rules against a real firewalld. It runs in a network namespace with a private D-Bus.
  * Requires root, firewalld and dbus-daemon.
  */
-@Tag("coexistence")
+@Tag("host")
 class FirewalldTest {
     private static final List<Prefix> POOLS = List.of(Prefix.parse("100.64.0.0/16"), Prefix.parse("fd77:1::/48"));
 

@@ -59,7 +59,7 @@ class ForwardingConfiguratorTest {
 
     /** Uses real nftables, and sysctl files like those of a kernel without per-interface IPv6 forwarding. */
     @Nested
-    @Tag("host")
+    @Tag("routes")
     class OnHost {
         @AutoClose
         private final WireGuardTestbed testbed = WireGuardTestbed.open();

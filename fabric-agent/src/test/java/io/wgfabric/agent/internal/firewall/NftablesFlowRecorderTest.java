@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the recording of flows with real nftables and real tunnels. */
-@Tag("host")
+@Tag("monitoring")
 class NftablesFlowRecorderTest {
     @AutoClose
     private final WireGuardTestbed testbed = WireGuardTestbed.open();

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
  * Compares nftables verdicts on real connections with a reference evaluation of random rules. Denials must take effect
  * immediately. Allows may lag, because the copy of the previous table applies until it is replaced.
  */
-@Tag("host")
+@Tag("policy")
 class PacketFilterPropertyTest {
     /** The number of random rule sets. {@code -Dfilters=1000} takes about three minutes. */
     private static final int FILTERS = Integer.getInteger("filters", 30);

@@ -35,7 +35,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the packet filter with real nftables, between nodes with real WireGuard tunnels. */
-@Tag("host")
+@Tag("policy")
 class PacketFilterTest {
     private static final List<Prefix> POOLS = List.of(Prefix.parse("100.64.0.0/16"), Prefix.parse("fd77:1::/48"));
 

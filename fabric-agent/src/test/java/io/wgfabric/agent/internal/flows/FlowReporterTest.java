@@ -31,6 +31,7 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -146,6 +147,7 @@ class FlowReporterTest {
     }
 
     @Test
+    @Tag("slow")
     void scanDuringAnOutageDisplacesOnlyItself() {
         FlowReporter reporter = start();
         status = 503;

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -52,6 +53,7 @@ class MetricsFileWriterTest {
     }
 
     @Test
+    @Tag("slow")
     void readerNeverSeesPartialFile() throws Exception {
         Path file = directory.resolve("fabric.prom");
         String text = "x".repeat(200_000);

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -40,6 +41,7 @@ class PeerStatusSamplerTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 31, 32, 33, 62, 63, 64, 129, 999})
+    @Tag("slow")
     void managerLearnsExactlyTheActivePairs(int count) {
         AtomicLong nanos = new AtomicLong();
         NodePresenceTracker manager =

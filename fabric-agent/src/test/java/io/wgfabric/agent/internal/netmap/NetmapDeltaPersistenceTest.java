@@ -35,6 +35,7 @@ import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -144,6 +145,7 @@ class NetmapDeltaPersistenceTest {
     }
 
     @Test
+    @Tag("slow")
     void storesDeltasInOrderOnceTheDiskWorksAgain() throws IOException {
         VerifiedNetmapStore netmapStore = netmapStore();
         netmapStore.accept(full(1));
@@ -161,6 +163,7 @@ class NetmapDeltaPersistenceTest {
 
     /** Tests recovery from a truncated netmap file. A crash during a write can truncate the file at any byte. */
     @Test
+    @Tag("slow")
     void restoresCompleteLinesOfTruncatedFile() throws IOException {
         VerifiedNetmapStore netmapStore = netmapStore();
         String base = full(1);

@@ -30,6 +30,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -115,6 +116,7 @@ class TrustBundleUpdateTest {
     }
 
     @Test
+    @Tag("slow")
     void storesNetmapBeforeTrustBundle() throws IOException {
         netmapStore(store).accept(netmap(2, newCa, active, active));
         String last = netmap(3, newCa, retired, retired);

@@ -27,6 +27,7 @@ import java.security.KeyPair;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -163,6 +164,7 @@ class VerifiedNetmapStoreTest {
     }
 
     @Test
+    @Tag("slow")
     void trustsLatestSignerAfterMissedRotations() throws IOException {
         VerifiedNetmapStore netmapStore = netmapStore();
         netmapStore.accept(netmap(1, 1));

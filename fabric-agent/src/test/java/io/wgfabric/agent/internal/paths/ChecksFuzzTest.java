@@ -19,11 +19,13 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 
 /**
  * Sends connectivity checks to an agent, unsigned as a stranger and signed as its peer. Each part of an input is a
  * control byte and a message. The lowest bit of that byte selects the path, and the others the pause that follows.
  */
+@Tag("slow")
 final class ChecksFuzzTest extends FuzzTestBase {
     private static final NodeId SELF = NodeId.of(1);
     private static final NodeId PEER = NodeId.of(2);

@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -56,6 +57,7 @@ class PeerConnectionSimulationTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void simultaneousFirstPacketsDoNotCollide(Network network) {
         for (int seed = 0; seed < SEEDS; seed++) {
             SimulatedTunnel tunnel = tunnel(network, seed);
@@ -107,6 +109,7 @@ class PeerConnectionSimulationTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void pairFallsSilentAndWakesAgain(Network network) {
         for (int seed = 0; seed < SEEDS; seed++) {
             SimulatedTunnel tunnel = tunnel(network, seed);
@@ -131,6 +134,7 @@ class PeerConnectionSimulationTest {
     /** The two ends go idle at different times, and a packet may come at any moment in between. */
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void sporadicPacketsAreNeverLost(Network network) {
         for (int seed = 0; seed < SEEDS / 10; seed++) {
             SimulatedTunnel tunnel = tunnel(network, seed);
@@ -146,6 +150,7 @@ class PeerConnectionSimulationTest {
     @ParameterizedTest
     @CsvSource({"10,false,2500", "200,false,2500", "1000,false,2500", "10,true,3000", "200,true,3000", "1000,true,3000"
     })
+    @Tag("slow")
     void failsOverAtAnyPacketRateAndReturnsWithoutLoss(int intervalMillis, boolean samplesTraffic, int outageMillis) {
         for (int seed = 0; seed < SEEDS / 3; seed++) {
             SimulatedTunnel tunnel = tunnel(Network.OPEN, seed);

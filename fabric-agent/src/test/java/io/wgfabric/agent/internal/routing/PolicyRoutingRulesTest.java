@@ -172,7 +172,7 @@ class PolicyRoutingRulesTest {
     }
 
     @Test
-    @Tag("host")
+    @Tag("routes")
     void unreachableExitNodeBlocksInternetUntilDisabled() {
         try (WireGuardTestbed testbed = WireGuardTestbed.open()) {
             Node node = testbed.add("x");
@@ -207,7 +207,7 @@ class PolicyRoutingRulesTest {
      * 10.0.0.0/8, which contains the nodes' underlay addresses.
      */
     @Test
-    @Tag("host")
+    @Tag("routes")
     void subnetRouteCoveringUnderlayCausesNoRoutingLoop() {
         try (WireGuardTestbed testbed = WireGuardTestbed.open()) {
             Node a = testbed.add("a");
@@ -231,7 +231,7 @@ class PolicyRoutingRulesTest {
 
     /** Simulates a restart of systemd-networkd, which removes other programs' routing rules and routes. */
     @Test
-    @Tag("host")
+    @Tag("routes")
     void restoresFlushedRulesAndRoutes() {
         try (WireGuardTestbed testbed = WireGuardTestbed.open()) {
             Node a = testbed.add("a");
@@ -279,7 +279,7 @@ class PolicyRoutingRulesTest {
 
     /** Covers an exit node, and subnet routes that were approved before such routes were rejected. */
     @Test
-    @Tag("host")
+    @Tag("routes")
     void metadataAddressesNeverEnterTheOverlay() {
         try (WireGuardTestbed testbed = WireGuardTestbed.open()) {
             Node node = testbed.add("x");

@@ -24,12 +24,14 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Checks the reconciler's invariants on randomly changing networks, sessions and interfaces. Every step is checked, so
  * a failure reports the shortest failing run for its seed.
  */
+@Tag("slow")
 class ReconcilerPropertyTest {
     private static final int SEEDS = 150;
     private static final int STEPS = 12;

@@ -40,7 +40,7 @@ import picocli.CommandLine;
 
 /** Tests {@code fabric audit} while the cluster is changing. */
 @Timeout(300)
-@Tag("integration")
+@Tag("slow")
 class AuditLogTailTest extends ClusterTestBase {
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
 

@@ -44,7 +44,7 @@ import tools.jackson.databind.JsonNode;
 
 /** Tests a cluster of real managers in which one manager's clock is wrong. */
 @Timeout(600)
-@Tag("integration")
+@Tag("slow")
 class ClockSkewTest extends ClusterTestBase {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final Duration FIFTY_YEARS = Duration.ofDays(50 * 365);

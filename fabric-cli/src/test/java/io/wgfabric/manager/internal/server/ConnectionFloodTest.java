@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /** Tests that a flood of unauthenticated connections does not exhaust a manager's default heap. */
-@Tag("integration")
+@Tag("slow")
 class ConnectionFloodTest {
     private static final int FLOOD_CONNECTIONS = 3_072;
     private static final int ADDRESSES = 3;

@@ -43,7 +43,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Tests rolling upgrades of managers. An outdated manager must report an error instead of taking part. */
 @Timeout(120)
-@Tag("integration")
+@Tag("slow")
 class FeatureLevelUpgradeTest extends ClusterTestBase {
     private static final int NEXT = FeatureLevels.LATEST + 1;
 

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests the forwarding of CLI commands to the local manager process. They must behave as they do without forwarding.
  */
 @Timeout(180)
-@Tag("integration")
+@Tag("slow")
 class ForwardedCommandTest {
     /** The maximum number of classes that the CLI may load. Running a command in-process loads about 4,500. */
     private static final int MAX_LOADED_CLASSES = Runtime.version().feature() == 17 ? 1_000 : 1_150;

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that curl verifies a real manager, with the cluster CA and with custom certificates made by OpenSSL. */
-@Tag("interop")
+@Tag("api")
 @SuppressWarnings("NullAway.Init")
 class HttpsCertificateTest {
     private static final int CURL_VERIFICATION_FAILED = 60;

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Tests that the disk of a manager with a passphrase grants nothing, and that such a manager can still be operated. */
 @Timeout(300)
-@Tag("integration")
+@Tag("slow")
 class LockedManagerDiskTest extends ClusterTestBase {
     private static final String PASSPHRASE = "correct horse";
     private static final ManagerDependencies LOCKED =

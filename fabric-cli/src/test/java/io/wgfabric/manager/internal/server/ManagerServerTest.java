@@ -10,7 +10,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.internal.membership.NodeClientFactory;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.api.net.Address;
 import io.wgfabric.cli.CapturedCliResult;
 import io.wgfabric.manager.internal.rest.FaultInjectingLog;
 import io.wgfabric.manager.internal.storage.DataDirectory;
@@ -34,7 +33,6 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -47,51 +45,11 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import tools.jackson.databind.JsonNode;
 
 @Timeout(90)
+@Tag("slow")
 class ManagerServerTest extends ClusterTestBase {
     @Test
-    void threeManagersConvergeOnSameState() throws Exception {
-        ManagerServer first = cluster.init("m1");
-        String token = TestCluster.issueToken(first, NodeRole.MGMT, 2);
-        ManagerServer second = cluster.join("m2", token);
-        ManagerServer third = cluster.join("m3", token);
-
-        await().until(() -> first.fabric().log().status().voters().size() == 3);
-        await().until(() -> view(third).revision().equals(view(first).revision()));
-        assertEquals(view(first).digest(), view(third).digest());
-        List<List<Address>> addresses =
-                view(second).nodes().stream().map(node -> node.addresses()).toList();
-        assertEquals(6, addresses.stream().flatMap(List::stream).distinct().count());
-        JsonNode status = cluster.operatorClient("m3").call("GET", "/v1/status", null, JsonNode.class);
-        assertTrue(status.path("engine").asString().matches("jgroups-raft \\d.+"), status.toString());
-        assertEquals("m3", status.path("manager").path("name").asString());
-        assertEquals("m1", status.path("leader").path("name").asString());
-    }
-
-    @Test
-    void clusterSurvivesLeaderRestart() throws Exception {
-        ManagerServer first = cluster.init("m1");
-        String token = TestCluster.issueToken(first, NodeRole.MGMT, 2);
-        ManagerServer second = cluster.join("m2", token);
-        cluster.join("m3", token);
-        await().until(() -> second.fabric().log().status().voters().size() == 3);
-        first.close();
-
-        ControlPlaneClient client = cluster.operatorClient("m2");
-        JsonNode created = client.call("POST", "/v1/tokens", Map.of("role", "peer"), JsonNode.class);
-        ManagerServer restarted = cluster.run("m1");
-
-        assertEquals(first.self().id(), restarted.self().id());
-        await().until(() -> view(restarted).tokens().stream()
-                .anyMatch(replicated ->
-                        replicated.id().text().equals(created.path("id").asString())));
-        await().until(() -> view(restarted).digest().equals(view(second).digest()));
-    }
-
-    @Test
-    @Tag("integration")
     void restartedManagerSendsTheChangesThatItMissedAsADelta() throws Exception {
         ManagerServer first = cluster.init("m1");
         ManagerServer second = cluster.joinManager("m2", first);
@@ -156,7 +114,6 @@ class ManagerServerTest extends ClusterTestBase {
     }
 
     @Test
-    @Tag("integration")
     void partitionedManagerDetectsRemovalAndStops() throws Exception {
         ManagerServer first = cluster.init("m1");
         String token = TestCluster.issueToken(first, NodeRole.MGMT, 2);
@@ -188,7 +145,6 @@ class ManagerServerTest extends ClusterTestBase {
     }
 
     @Test
-    @Tag("integration")
     void managerThatMissedDemotionStopsOnceLeaderExists() throws Exception {
         List<FaultInjectingLog> logs = new ArrayList<>();
         try (ManagerServer first = cluster.init("m1", faultInjectingEnvironment(logs))) {

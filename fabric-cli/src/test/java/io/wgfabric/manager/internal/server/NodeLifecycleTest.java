@@ -19,7 +19,7 @@ import tools.jackson.databind.JsonNode;
 
 /** Tests the CLI commands that approve, quarantine and remove a node. */
 @Timeout(120)
-@Tag("integration")
+@Tag("slow")
 class NodeLifecycleTest extends ClusterTestBase {
     @BeforeEach
     void start() throws IOException {

@@ -52,7 +52,7 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /** Tests the log export against the real OpenTelemetry Collector. */
-@Tag("otlp")
+@Tag("monitoring")
 @Timeout(600)
 class OtlpCollectorTest {
     private static final int FLOWS_PER_REPORT = 20;

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.function.Executable;
 
 /** Tests storage, passphrase protection and rotation of the key that encrypts the cluster's secrets. */
 @Timeout(180)
-@Tag("integration")
+@Tag("slow")
 class SealingKeyTest extends ClusterTestBase {
     private static ManagerDependencies withPassphrase(@Nullable String passphrase) {
         return TestCluster.environment()

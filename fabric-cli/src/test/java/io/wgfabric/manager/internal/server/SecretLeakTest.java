@@ -80,6 +80,7 @@ import tools.jackson.databind.JsonNode;
  * would detect a leak.
  */
 @Timeout(300)
+@Tag("slow")
 class SecretLeakTest {
     private static final Pattern WIREGUARD_KEY = Pattern.compile("[A-Za-z0-9+/]{43}=");
 
@@ -389,7 +390,6 @@ class SecretLeakTest {
     }
 
     @Test
-    @Tag("integration")
     void processListContainsNoSecrets() throws Exception {
         String passphrase = randomHex(16);
         scanner.register("passphrase", passphrase);

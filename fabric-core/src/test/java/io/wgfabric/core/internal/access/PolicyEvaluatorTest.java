@@ -25,6 +25,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests access policy evaluation and the packet filters compiled from a policy. */
@@ -161,6 +162,7 @@ class PolicyEvaluatorTest {
     }
 
     @Test
+    @Tag("slow")
     void compiledFiltersAgreeWithPolicyRules() {
         Random random = new Random(30);
         String[] sources = {

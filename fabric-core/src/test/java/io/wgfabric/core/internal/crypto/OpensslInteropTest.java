@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Python 3.13.
  */
 @Timeout(60)
-@Tag("interop")
+@Tag("api")
 class OpensslInteropTest {
     private static final ClusterId CLUSTER = ClusterId.of(1);
 

@@ -13,6 +13,7 @@ import io.wgfabric.protocol.internal.crypto.SecretCipher;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HexFormat;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -63,6 +64,7 @@ class SecretEncryptionTest {
     }
 
     @Test
+    @Tag("slow")
     void decryptsOnlyWithCorrectPassphrase() {
         PassphraseCipher cipher = PassphraseCipher.create(PASSPHRASE);
         PassphraseCipher.EncryptedSecret encrypted = cipher.encrypt(SECRET);

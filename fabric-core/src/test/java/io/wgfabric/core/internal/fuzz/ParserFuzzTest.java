@@ -16,6 +16,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -27,6 +28,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * <p>{@code -Dfuzz.seeds=1000000} sets the number of inputs and {@code -Dfuzz.first} the first seed;
  * {@code -Dfuzz.target} and {@code -Dfuzz.seed} reproduce one case.
  */
+@Tag("slow")
 class ParserFuzzTest {
     private static final long BASE_ALLOCATION_LIMIT = 8 << 20;
 

@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -45,6 +46,7 @@ class SimulationTest {
             "advance-rotation accepted");
 
     @Test
+    @Tag("slow")
     void invariantsHoldAndClusterConvergesForAllSeeds() {
         Set<String> missing = new TreeSet<>(REQUIRED_OUTCOMES);
         for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
@@ -67,6 +69,7 @@ class SimulationTest {
 
     /** Without a network, a run is long enough for users to lose and regain their access many times. */
     @Test
+    @Tag("slow")
     void accessInvariantsHoldInLongRuns() {
         Set<String> missing = new TreeSet<>(Set.of(
                 "admit-workload",

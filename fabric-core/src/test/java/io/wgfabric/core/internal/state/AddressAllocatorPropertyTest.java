@@ -26,6 +26,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -107,6 +108,7 @@ class AddressAllocatorPropertyTest {
         "7, 10.0.0.0/8 fd00::/64, 10000",
         "8, 192.168.0.0/24 10.0.0.0/24 fd00:1::/127 fd00:2::/128, 40000",
     })
+    @Tag("slow")
     void matchesReferenceModelAndNeverAllocatesTwice(long seed, String pools, int steps) {
         Random random = new Random(seed);
         List<Prefix> pendingPools = new ArrayList<>();

@@ -34,6 +34,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -66,6 +67,7 @@ class ClusterTimeResetHandlerTest {
 
     /** Tests that the idempotency table's entries expire even if the wall clock stops or jumps. */
     @Test
+    @Tag("slow")
     void storedOutcomesExpireByClusterUptime() {
         CommandOutcome first = propose("first", START, START, machine.createToken(1, NodeRole.PEER, 1));
         IdempotencyTable full = machine.state.requests();

@@ -21,6 +21,7 @@ import io.wgfabric.core.internal.state.model.IdempotencyTable;
 import io.wgfabric.core.internal.state.model.IdempotencyTable.RequestKey;
 import java.time.Instant;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class IdempotencyTableTest {
@@ -71,6 +72,7 @@ class IdempotencyTableTest {
     }
 
     @Test
+    @Tag("slow")
     void fullTableRejectsNewCommandsButServesRetries() {
         TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
         CommandEnvelope first = TestStateMachine.envelope(

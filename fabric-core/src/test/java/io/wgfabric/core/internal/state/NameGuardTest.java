@@ -32,6 +32,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -198,6 +199,7 @@ class NameGuardTest {
     }
 
     @Test
+    @Tag("slow")
     void oldestFormerNameLosesItsProtectionAboveTheLimit() {
         machine.commit(join(guests, 1, DB));
         machine.commit(new Command.ApproveNode(FIRST));

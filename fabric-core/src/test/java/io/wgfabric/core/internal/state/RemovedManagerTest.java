@@ -10,6 +10,7 @@ import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.state.model.FabricState;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class RemovedManagerTest {
@@ -39,6 +40,7 @@ class RemovedManagerTest {
     }
 
     @Test
+    @Tag("slow")
     void evictsOldestRemovedManagerAtLimit() {
         join(1, NodeRole.MGMT);
         for (int i = 0; i <= ClusterLimits.MAX_REMOVED_MANAGERS; i++) {

@@ -33,6 +33,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -40,6 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests that the state machine is deterministic. On random command logs, it must never throw and two replicas must stay
  * identical.
  */
+@Tag("slow")
 class StateMachineDeterminismTest {
     private static final int LOG_LENGTH = 1_500;
 

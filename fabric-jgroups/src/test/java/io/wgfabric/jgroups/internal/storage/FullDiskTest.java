@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Requires root, to mount a small file system. */
-@Tag("host")
+@Tag("managers")
 final class FullDiskTest {
     @Test
     void snapshotLeavesSpaceForTheLog(@TempDir Path directory) throws Exception {

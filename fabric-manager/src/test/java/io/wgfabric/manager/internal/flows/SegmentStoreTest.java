@@ -27,6 +27,7 @@ import java.util.Objects;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -89,6 +90,7 @@ class SegmentStoreTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"floods", "scans", "frames the client"})
+    @Tag("slow")
     void attackerEvictsOnlyItsOwnFlood(String attack) throws IOException {
         history.add(DB, row(WEB, DB, 5432, true, 1));
         attack(attack);
@@ -172,6 +174,7 @@ class SegmentStoreTest {
     }
 
     @Test
+    @Tag("slow")
     void visitSurvivesAlthoughTheServerHasUsedUpEveryShare() throws IOException {
         for (int i = 0; i < 30; i++) {
             history.add(DB, scan(DB, WEB, true));

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that anonymous requests hold nothing that users need. One side is blocked while the other is served. */
@@ -69,6 +70,7 @@ class AnonymousIsolationTest extends SingleSignOnTestBase {
     }
 
     @Test
+    @Tag("slow")
     void forgedTokensDoNotKeepOutANewSigningKey() throws Exception {
         for (int i = 0; i < 3; i++) {
             assertEquals(401, status(bearer(forgedToken())));

@@ -8,6 +8,7 @@ import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.crypto.TlsContexts;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -20,6 +21,7 @@ class ConditionalUpdateTest extends ManagerTestBase {
             /v1/nodes/web | /v1/nodes/web/tags   | {"tags": ["web"]}                    | {"tags": ["admin"]}
             /v1/nodes/web | /v1/nodes/web/routes | {"routes": ["10.7.0.0/24"]}          | {"routes": []}
             """)
+    @Tag("slow")
     void onlyFirstOfTwoEditorsSucceeds(String document, String path, String first, String second) throws Exception {
         TestManager.JoinedNode web = manager.join("web");
         manager.clientFor(web).send("PUT", "/v1/nodes/web/advertised-routes", Map.of("routes", List.of("10.7.0.0/24")));

@@ -31,11 +31,13 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 
 /**
  * Sends heartbeats and the other requests of an authenticated peer to a manager. None may cause an internal error, either
  * at once or when an operator reads the result. An input consists of the method, path, query, body and headers.
  */
+@Tag("slow")
 final class HeartbeatsFuzzTest extends FuzzTestBase {
     private static final NodeId NODE = NodeId.of(1);
     private static final int REQUESTS_PER_MANAGER = 1_000;

@@ -36,6 +36,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
@@ -150,6 +151,7 @@ class JoinRuleResourceTest {
     }
 
     @Test
+    @Tag("slow")
     void pastedKeysSelectAmongRulesOfOneIssuer() throws Exception {
         RSAKey key = new RSAKeyGenerator(2048).generate();
         var east = rule(Map.of("jwks", new JWKSet(issuer.key).toString()));

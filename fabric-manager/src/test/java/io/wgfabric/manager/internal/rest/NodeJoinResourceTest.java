@@ -44,6 +44,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class NodeJoinResourceTest extends ManagerTestBase {
@@ -213,6 +214,7 @@ class NodeJoinResourceTest extends ManagerTestBase {
      * entries out.
      */
     @Test
+    @Tag("slow")
     void excessRejectionsAreAggregatedAndRetriesStillSucceed() throws Exception {
         TokenIssuer.IssuedToken token = manager.issueToken(NodeRole.PEER, 1);
         KeyPair keyPair = KeyPairs.generateP256();

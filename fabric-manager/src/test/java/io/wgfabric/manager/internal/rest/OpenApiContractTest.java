@@ -23,6 +23,7 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -61,6 +62,7 @@ class OpenApiContractTest extends ManagerTestBase {
     }
 
     @Test
+    @Tag("slow")
     void onlyRequestsOfAgentsMayHaveUnknownFields() throws Exception {
         for (String route : openApi.routes()) {
             String body = SampleRequests.body(route, manager);
@@ -84,6 +86,7 @@ class OpenApiContractTest extends ManagerTestBase {
     }
 
     @Test
+    @Tag("slow")
     void requestFieldsAreRequiredExactlyAsDocumented() throws Exception {
         int checked = 0;
         for (String route : openApi.routes()) {
@@ -183,6 +186,7 @@ class OpenApiContractTest extends ManagerTestBase {
     }
 
     @Test
+    @Tag("slow")
     void idempotencyKeyDeduplicatesRetriesAndRejectsReuse() throws Exception {
         int idempotentRoutes = 0;
         for (String route : openApi.routes()) {
@@ -215,6 +219,7 @@ class OpenApiContractTest extends ManagerTestBase {
 
     /** A 405 response must list the allowed methods (RFC 9110 section 15.5.6). */
     @Test
+    @Tag("slow")
     void unsupportedMethodReturnsAllowHeader() throws Exception {
         TestRestClient operator = manager.operatorClient();
         for (Map.Entry<String, JsonNode> path : openApi.document().path("paths").properties()) {

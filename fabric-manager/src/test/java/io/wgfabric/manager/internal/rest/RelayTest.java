@@ -39,11 +39,13 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the relay through its UDP and HTTPS ports, with the agent's client and with raw datagrams. */
+@Tag("slow")
 class RelayTest extends ManagerTestBase {
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
     private static final int RECEIVE_TIMEOUT_MILLIS = 20_000;

@@ -47,6 +47,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -65,6 +66,7 @@ class ScopedNetmapTest extends ManagerTestBase {
 
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = {1, 2, 3})
+    @Tag("slow")
     void netmapsAgreeWithExplainUnderRandomChanges(long seed) {
         Random random = new Random(seed);
         for (int i = 0; i < NODES; i++) {

@@ -19,9 +19,11 @@ import java.util.concurrent.Callable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The provider accepts only its latest refresh token, so each recheck also proves that the previous one was stored. */
+@Tag("slow")
 class UserRecheckControllerTest extends ManagerTestBase {
     @AutoClose
     private final CapturedLog log = CapturedLog.start();

@@ -17,12 +17,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import tools.jackson.databind.JsonNode;
 
 /** Tests how a real agent behaves while it is pending approval or quarantined by a real manager. */
 @Timeout(180)
+@Tag("slow")
 class AgentApprovalAndQuarantineTest extends ClusterTestBase {
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
 

@@ -18,7 +18,7 @@ import tools.jackson.databind.JsonNode;
 
 /** Tests that a real agent and a real manager both follow a timing other than the default. */
 @Timeout(180)
-@Tag("integration")
+@Tag("slow")
 class AgentTimingTest extends ClusterTestBase {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final Duration FAST = Duration.ofMillis(500);

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
 
 @Timeout(240)
-@Tag("integration")
+@Tag("slow")
 class BackupRestorerTest extends ClusterTestBase {
 
     /** Saves a backup as {@code fabric backup} does. Also copies the encryption key to a separate file. */

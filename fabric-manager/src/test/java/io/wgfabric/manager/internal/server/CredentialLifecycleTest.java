@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests certificate renewal and credential revocation across several running managers. */
-@Tag("integration")
+@Tag("slow")
 class CredentialLifecycleTest extends ClusterTestBase {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The flow history on three real managers. */
-@Tag("integration")
+@Tag("slow")
 class FlowHistoryFailoverTest {
     @Test
     void survivesTheLossOfAManagerAndReachesNewAndReturningOnes(@TempDir Path root) throws IOException {

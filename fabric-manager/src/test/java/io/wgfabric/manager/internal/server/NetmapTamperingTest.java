@@ -61,7 +61,7 @@ import tools.jackson.databind.JsonNode;
 
 /** Tests that an agent's tunnels stay unchanged while a compromised manager tampers with its netmaps. */
 @Timeout(300)
-@Tag("integration")
+@Tag("slow")
 class NetmapTamperingTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final SecureRandom RANDOM = new SecureRandom();

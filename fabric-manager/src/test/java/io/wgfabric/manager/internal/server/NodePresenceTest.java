@@ -23,7 +23,7 @@ import tools.jackson.databind.JsonNode;
 
 /** Tests that three real managers agree on whether a node is online. */
 @Timeout(180)
-@Tag("integration")
+@Tag("slow")
 class NodePresenceTest extends ClusterTestBase {
     private static final List<String> MANAGERS = List.of("m1", "m2", "m3");
 

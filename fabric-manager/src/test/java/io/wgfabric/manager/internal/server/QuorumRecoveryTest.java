@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests recovery from the loss of quorum and from the loss of a manager's disk. */
 @Timeout(240)
-@Tag("integration")
+@Tag("slow")
 class QuorumRecoveryTest extends ClusterTestBase {
     private QuorumRecovery open(String name) throws IOException {
         return QuorumRecovery.open(cluster.dataDirectory(name), TestCluster.environment());

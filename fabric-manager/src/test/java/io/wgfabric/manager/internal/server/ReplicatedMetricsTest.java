@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that every manager counts each join, key rotation and departure once, across retries and restarts. */
-@Tag("integration")
+@Tag("slow")
 class ReplicatedMetricsTest extends ClusterTestBase {
     private static final List<String> COUNTERS = List.of(
             "fabric_node_joins_total{role=\"peer\"}",

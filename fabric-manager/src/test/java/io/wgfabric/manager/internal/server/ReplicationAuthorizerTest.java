@@ -44,6 +44,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ReplicationAuthorizerTest {
@@ -204,6 +205,7 @@ class ReplicationAuthorizerTest {
     }
 
     @Test
+    @Tag("slow")
     void deniesRemovedManagerEvenRightAfterStartup() {
         submit(new Command.RemoveNode(NodeId.of(3), "test"));
         ReplicationAuthorizer follower = newAuthorizer(RaftRole.FOLLOWER);

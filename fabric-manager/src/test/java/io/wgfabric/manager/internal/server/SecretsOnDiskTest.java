@@ -18,6 +18,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import tools.jackson.databind.JsonNode;
@@ -27,6 +28,7 @@ import tools.jackson.databind.JsonNode;
  * rotation.
  */
 @Timeout(120)
+@Tag("slow")
 class SecretsOnDiskTest extends ClusterTestBase {
     private final SecretScanner scanner = new SecretScanner();
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that existing tokens and peers keep working when signing keys are rotated on running managers. */
-@Tag("integration")
+@Tag("slow")
 class SigningKeyRolloverTest extends ClusterTestBase {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 

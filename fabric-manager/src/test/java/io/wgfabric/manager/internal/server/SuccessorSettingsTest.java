@@ -19,9 +19,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("slow")
 class SuccessorSettingsTest {
     @Test
     void optionsAreOnlyReportedAndInvalidSettingsAreSkipped(@TempDir Path root) throws Exception {

@@ -32,7 +32,7 @@ import tools.jackson.databind.JsonNode;
  * cluster's public key and reject every modified token. Requires Node.js, npm and access to the npm registry.
  */
 @Timeout(180)
-@Tag("interop")
+@Tag("api")
 class JoseInteropTest {
     /** The npm package of the JOSE library. This is its last major version that runs on Debian 12's Node.js 18. */
     private static final String LIBRARY = "jose@5.10.0";

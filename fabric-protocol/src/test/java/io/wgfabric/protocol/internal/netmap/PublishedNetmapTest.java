@@ -14,6 +14,7 @@ import io.wgfabric.api.common.StateVersion;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class PublishedNetmapTest {
@@ -40,6 +41,7 @@ class PublishedNetmapTest {
     }
 
     @Test
+    @Tag("slow")
     void signsNewBaseOnlyWhenDeltasOutgrowIt() {
         PublishedNetmap published = PublishedNetmap.of(mesh(1, 20), SIGNER);
         String base = published.signed().base();
@@ -86,6 +88,7 @@ class PublishedNetmapTest {
     }
 
     @Test
+    @Tag("slow")
     void nodesThatLagByAFewMembersShareOneCatchUpDelta() {
         PublishedNetmap published = PublishedNetmap.of(mesh(1, 400), SIGNER);
         for (int revision = 2; revision <= 120; revision++) {

@@ -16,6 +16,7 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -25,6 +26,7 @@ import tools.jackson.databind.JsonNode;
  * Tests which callers may use each API route. Covers every route in the OpenAPI document; {@code permissions.txt} holds
  * the expected results.
  */
+@Tag("slow")
 class AuthorizationMatrixTest {
     private static final List<String> TABLE = SampleRequests.resourceLines("permissions.txt");
     private static final List<String> CALLER_KINDS =

@@ -112,7 +112,7 @@ class MalformedHttpTest {
 
     /** Verifies that stalled uploads do not block other clients, even if they outnumber the server's threads. */
     @Test
-    @Tag("integration")
+    @Tag("slow")
     void stalledUploadsDoNotBlockOtherClients() throws Exception {
         List<SSLSocket> slowClients = new ArrayList<>();
         try {

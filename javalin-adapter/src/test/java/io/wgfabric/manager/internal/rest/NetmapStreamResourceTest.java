@@ -65,6 +65,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.NullNode;
 
 @Timeout(120)
+@Tag("slow")
 class NetmapStreamResourceTest {
     private TestManager manager = TestManager.start();
 
@@ -197,7 +198,6 @@ class NetmapStreamResourceTest {
     }
 
     @ParameterizedTest
-    @Tag("integration")
     @ValueSource(booleans = {false, true})
     void idleNodeLearnsOfASecondJoinLaterOrWhenContacted(boolean contacted) throws Exception {
         TestManager.JoinedNode idle = manager.join("idle");
@@ -331,7 +331,6 @@ class NetmapStreamResourceTest {
     }
 
     @Test
-    @Tag("integration")
     void updateIsSignedOnceForAllStreams() throws Exception {
         addPeers(100);
         TestManager.JoinedNode peer = manager.join("watching");
@@ -402,7 +401,6 @@ class NetmapStreamResourceTest {
     }
 
     @Test
-    @Tag("integration")
     void streamProbesKeepIdleNodeOnline() throws Exception {
         TestManager.JoinedNode peer = manager.join("resting");
         TestRestClient client = manager.clientFor(peer);
@@ -476,7 +474,6 @@ class NetmapStreamResourceTest {
     }
 
     @Test
-    @Tag("integration")
     void dropsStreamsWhileLeaderless() throws Exception {
         TestManager.JoinedNode peer = manager.join("watching");
         try (NetmapStreamReader watch = new NetmapStreamReader(manager.clientFor(peer))) {
@@ -499,7 +496,6 @@ class NetmapStreamResourceTest {
     }
 
     @Test
-    @Tag("integration")
     void dropsStreamsWhenReplicaHalts() throws Exception {
         TestManager.JoinedNode peer = manager.join("watching");
         try (NetmapStreamReader watch = new NetmapStreamReader(manager.clientFor(peer))) {
@@ -580,7 +576,6 @@ class NetmapStreamResourceTest {
     }
 
     @Test
-    @Tag("integration")
     void stalledConnectionIsDropped() throws Exception {
         // At 600 bytes per node, the full netmap exceeds Linux's maximum socket buffer of 4 MiB.
         restart(Duration.ofSeconds(1), 9_000);

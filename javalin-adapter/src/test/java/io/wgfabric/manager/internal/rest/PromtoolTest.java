@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Checks metrics and alert rules with {@code promtool}, from the Debian package {@code prometheus}. */
 @Timeout(120)
-@Tag("interop")
+@Tag("monitoring")
 class PromtoolTest extends ClusterTestBase {
     private static void promtool(Path input, String... arguments) throws IOException, InterruptedException {
         Path outputFile = Files.createDirectories(Path.of("target", "promtool")).resolve(arguments[1] + ".txt");

@@ -15,9 +15,11 @@ import java.util.TreeSet;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks that a credential pasted into the wrong part of a request never appears in responses, logs or state. */
+@Tag("slow")
 class RequestCredentialLeakTest {
     /** Free-text fields that operators write for others to read. */
     private static final Set<String> FREE_TEXT = Set.of(

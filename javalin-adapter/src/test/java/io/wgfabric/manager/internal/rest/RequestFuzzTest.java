@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Test;
  * error without changing the state. {@code -Dfuzz.requests} sets the number of requests; {@code -Dfuzz.request} replays
  * one.
  */
+@Tag("slow")
 class RequestFuzzTest {
     private static final int REQUESTS = Integer.getInteger("fuzz.requests", 1_000);
 

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the defenses against slow clients that hold connections open (Slowloris attacks). */
+@Tag("slow")
 class SlowClientsTest {
     private static final int CLIENTS_PER_KIND = 20;
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
@@ -188,7 +189,6 @@ class SlowClientsTest {
     }
 
     @Test
-    @Tag("integration")
     void slowClientsAreDisconnectedWithoutBlockingOthers() throws Exception {
         TestManager.JoinedNode node = manager.join("watching");
         // Authenticate: the server closes an unauthenticated connection, which could race with the next request.

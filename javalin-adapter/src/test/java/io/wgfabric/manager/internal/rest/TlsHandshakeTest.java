@@ -20,9 +20,11 @@ import java.security.KeyPair;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the means by which nodes avoid TLS handshakes. */
+@Tag("slow")
 class TlsHandshakeTest {
     private final TestManager manager = TestManager.start(RestServer.FRONTEND);
     private final List<String> address = List.of("127.0.0.1:" + manager.port());

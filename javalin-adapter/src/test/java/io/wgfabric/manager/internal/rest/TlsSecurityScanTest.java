@@ -21,7 +21,7 @@ import tools.jackson.databind.JsonNode;
 
 /** Scans a manager's REST API with {@code testssl.sh}. Requires the Debian package of that name. */
 @Timeout(780)
-@Tag("interop")
+@Tag("api")
 class TlsSecurityScanTest {
     private static final Set<String> ABOVE_LOW = Set.of("MEDIUM", "HIGH", "CRITICAL", "WARN", "FATAL");
 

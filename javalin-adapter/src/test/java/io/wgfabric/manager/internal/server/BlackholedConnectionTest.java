@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Tests a connection that silently drops all data without being closed. */
 @Timeout(300)
-@Tag("integration")
+@Tag("slow")
 class BlackholedConnectionTest extends ClusterTestBase {
 
     /** A TCP proxy that can start dropping all data on its existing connections. */

@@ -36,8 +36,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class NativeCryptoInstallerTest {
     private static final byte[] MESSAGE = {1, 2, 3};
 

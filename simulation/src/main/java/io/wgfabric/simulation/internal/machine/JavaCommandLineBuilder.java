@@ -1,11 +1,14 @@
 package io.wgfabric.simulation.internal.machine;
 
 import static io.wgfabric.simulation.internal.machine.ExternalCommandRunner.args;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.wgfabric.simulation.TestClusterException;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -112,12 +115,19 @@ public final class JavaCommandLineBuilder {
         Path directory = Path.of("target", "classes-%08x".formatted((JAVA + jarClassPath).hashCode()))
                 .toAbsolutePath();
         Path archiveFile = directory.resolve("classes.jsa");
-        List<Path> unsignedJars = JARS.stream()
-                .map(jar -> stripSignature(Path.of(jar), directory))
-                .toList();
-        jarClassPath = unsignedJars.stream().map(Path::toString).collect(Collectors.joining(":"));
-        if (unsignedJars.stream().anyMatch(jar -> isOlder(archiveFile, jar))) {
-            dumpArchive(archiveFile);
+        // Of several test processes that start together, one creates the files while the others wait.
+        try (FileChannel lock =
+                FileChannel.open(Files.createDirectories(directory).resolve("lock"), CREATE, WRITE)) {
+            lock.lock();
+            List<Path> unsignedJars = JARS.stream()
+                    .map(jar -> stripSignature(Path.of(jar), directory))
+                    .toList();
+            jarClassPath = unsignedJars.stream().map(Path::toString).collect(Collectors.joining(":"));
+            if (unsignedJars.stream().anyMatch(jar -> isOlder(archiveFile, jar))) {
+                dumpArchive(archiveFile);
+            }
+        } catch (IOException e) {
+            throw new TestClusterException("cannot lock " + directory + ": " + e.getMessage(), e);
         }
         archive = archiveFile;
     }
@@ -150,8 +160,7 @@ public final class JavaCommandLineBuilder {
                 return jar;
             }
             if (isOlder(copy, jar)) {
-                Path tempFile = Files.createDirectories(directory)
-                        .resolve(ProcessHandle.current().pid() + ".new");
+                Path tempFile = directory.resolve("unsigned.new");
                 copy(source, tempFile);
                 Files.move(tempFile, copy, StandardCopyOption.ATOMIC_MOVE);
             }

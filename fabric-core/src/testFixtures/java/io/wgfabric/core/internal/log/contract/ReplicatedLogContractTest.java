@@ -40,6 +40,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -118,6 +119,7 @@ public abstract class ReplicatedLogContractTest {
     }
 
     @Test
+    @Tag("slow")
     protected void isolatedLeaderAcknowledgesNothingAndIsReplaced() throws Exception {
         leader.append("before");
         cluster.isolate(leader.id());
@@ -151,6 +153,7 @@ public abstract class ReplicatedLogContractTest {
     }
 
     @Test
+    @Tag("slow")
     protected void acknowledgedCommandsSurviveRestartOfAllMembers() throws Exception {
         leader.append("in the snapshot");
         get(leader.log().snapshot());
@@ -167,6 +170,7 @@ public abstract class ReplicatedLogContractTest {
     }
 
     @Test
+    @Tag("slow")
     protected void laggingMemberInstallsSnapshotAndKeepsLaterCommandsAcrossRestart() throws Exception {
         cluster.stop(follower.id());
         leader = cluster.awaitLeader();
@@ -243,6 +247,7 @@ public abstract class ReplicatedLogContractTest {
     }
 
     @Test
+    @Tag("slow")
     protected void commandSizeIsLimited() throws Exception {
         String largest = "x".repeat(ReplicatedLog.MAX_COMMAND_BYTES);
 
@@ -254,6 +259,7 @@ public abstract class ReplicatedLogContractTest {
     }
 
     @Test
+    @Tag("slow")
     protected void broadcastReachesEveryOtherMemberUpToTheSizeLimit() throws Exception {
         List<String> received = new CopyOnWriteArrayList<>();
         for (Member member : cluster.members()) {
@@ -311,6 +317,7 @@ public abstract class ReplicatedLogContractTest {
     }
 
     @Test
+    @Tag("slow")
     protected void leaderThatAppliesADifferentCommandHaltsAndTheOthersTakeOver() throws Exception {
         cluster.close();
         Map<String, FabricStateReplica> replicas = new HashMap<>();
