@@ -854,7 +854,7 @@
         <module>dist</module>
       </modules>
     </profile>
-    <!-- Adds the tests with Kafka, MongoDB and other large libraries; the stage 'libraries' runs them. -->
+    <!-- Adds the tests with Kafka, MongoDB and other large libraries; the stage 'embedding' runs them. -->
     <profile>
       <id>libraries</id>
       <modules>

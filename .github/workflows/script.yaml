@@ -6,6 +6,9 @@ on:
       script:
         type: string
         required: true
+      stage:
+        description: The only stage to run. By default, all of them run.
+        type: string
       timeout-minutes:
         type: number
         required: true
@@ -31,6 +34,7 @@ jobs:
       - name: Run ${{ inputs.script }}
         env:
           SCRIPT: ${{ inputs.script }}
+          STAGE: ${{ inputs.stage }}
         run: >-
           docker run --rm --init --privileged --cgroupns host
           --volume /var/lib/docker
@@ -38,7 +42,7 @@ jobs:
           --volume "$PWD:/src" --workdir /src
           --env GIT_CONFIG_COUNT=1 --env GIT_CONFIG_KEY_0=safe.directory --env GIT_CONFIG_VALUE_0=/src
           --env LANG=C.UTF-8
-          debian:12 "$SCRIPT"
+          debian:12 "$SCRIPT" ${STAGE:+"$STAGE"}
       - name: Make the logs readable
         if: always()
         run: sudo chown -R "$USER" .
@@ -46,7 +50,7 @@ jobs:
         if: always()
         uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
-          name: logs
+          name: logs-${{ inputs.stage || 'all' }}
           path: |
             target/ci/*/*.log
             scale-tests/target/kernel.log

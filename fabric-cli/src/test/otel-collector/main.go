@@ -1,4 +1,4 @@
-// The OpenTelemetry Collector with only the components that the stage 'otlp' uses.
+// The OpenTelemetry Collector with only the components that the stage 'monitoring' uses.
 package main
 
 import (

@@ -8,7 +8,7 @@ import java.nio.file.StandardCopyOption;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 
-/** Tests OIDC sign-in against npm's {@code oidc-provider}, which the stage {@code oidc-provider} installs. */
+/** Tests OIDC sign-in against npm's {@code oidc-provider}, which the stage {@code identity} installs. */
 @Tag("identity")
 class NodeOidcProviderSignInTest extends AbstractProviderSignInTest<IdentityProviderProcess> {
     NodeOidcProviderSignInTest() {

@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Verifies that the agent keeps working when firewalls, network managers and other VPNs start on its host. Each case
  * uses a new peer that is also a subnet router, while another peer continuously pings the peer and its subnet. The
  * address pool is in 100.64.0.0/10, as in older clusters, because more software conflicts with that range.
- * The coexistence stage in .ci/stages lists the required packages. {@code -Dneighbours=UFW,DOCKER} selects cases.
+ * The stage {@code host} in .ci/stages lists the required packages. {@code -Dneighbours=UFW,DOCKER} selects cases.
  */
 @Tag("host")
 final class SoftwareCoexistenceTest extends NamespaceTestBase {

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests the choice of paths on links with delay. The stage kernel-wan runs it on kernel WireGuard. */
+/** Tests the choice of paths on links with delay. The stage {@code kernel} repeats it on kernel WireGuard. */
 @Tag("relays")
 final class WideAreaPathTest extends NamespaceTestBase {
     private static final Duration PING_INTERVAL = Duration.ofMillis(50);

@@ -13,7 +13,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
-/** Runs the OpenTelemetry Collector that the stage {@code otlp} builds, with the documented configuration. */
+/** Runs the OpenTelemetry Collector that the stage {@code monitoring} builds, with the documented configuration. */
 final class CollectorProcess implements AutoCloseable {
     static final String TOKEN = "collector-token-5f3a9c";
 
@@ -51,7 +51,7 @@ final class CollectorProcess implements AutoCloseable {
     }
 
     void start() throws IOException {
-        String program = Objects.requireNonNull(System.getProperty("otelcol"), "run '.ci/stages otlp'");
+        String program = Objects.requireNonNull(System.getProperty("otelcol"), "run '.ci/full monitoring'");
         process = new ProcessBuilder(program, "--config=" + directory.resolve("collector.yaml"))
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
