@@ -18,11 +18,13 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpMethod;
+import org.eclipse.jetty.http2.ErrorCode;
 import org.eclipse.jetty.http2.HTTP2Connection;
 import org.eclipse.jetty.http2.HTTP2Session;
 import org.eclipse.jetty.http2.HTTP2Stream;
 import org.eclipse.jetty.http2.frames.DataFrame;
 import org.eclipse.jetty.http2.frames.PingFrame;
+import org.eclipse.jetty.http2.frames.ResetFrame;
 import org.eclipse.jetty.io.EndPoint.SslSessionData;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
@@ -185,10 +187,24 @@ final class JettyHandler extends Handler.Wrapper {
             out.setStatus(response.status());
             response.headers().forEach(out.getHeaders()::put);
             if (response.stream() == null) {
-                out.write(true, ByteBuffer.wrap(response.body()), callback);
+                out.write(true, ByteBuffer.wrap(response.body()), Callback.from(this::complete, callback::failed));
             } else {
                 response.stream().accept(this);
             }
+        }
+
+        /**
+         * Ends an exchange whose response has been written. If the client is still sending its body, the stream is reset
+         * without an error (RFC 9113 section 8.1). Jetty would cancel it, and newer JDKs then discard the response.
+         */
+        private void complete() {
+            HTTP2Stream stream = in.getConnectionMetaData().getConnection() instanceof HTTP2Connection connection
+                    ? streamIn(connection.getSession())
+                    : null;
+            if (stream != null && !stream.isRemotelyClosed()) {
+                stream.reset(new ResetFrame(stream.getId(), ErrorCode.NO_ERROR.code), Callback.NOOP);
+            }
+            callback.succeeded();
         }
 
         @Override

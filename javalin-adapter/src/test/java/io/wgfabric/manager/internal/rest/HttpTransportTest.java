@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.crypto.TlsContexts;
 import java.io.IOException;
 import java.net.URI;
@@ -41,6 +42,23 @@ class HttpTransportTest {
         assertEquals(
                 Version.HTTP_2,
                 manager.anonymousClient().send("GET", "/healthz").version());
+    }
+
+    /** A client may discard the response if the reset has an error code (RFC 9113 section 8.1). */
+    @Test
+    void rejectionOfAnUnfinishedRequestResetsItsStreamWithoutError() throws Exception {
+        try (RawSocketClient client = RawSocketClient.http2(manager, new byte[0])) {
+            byte[] headers = RawSocketClient.headerBlock("POST", "/v1/relay/frames");
+            client.write(RawSocketClient.frame(RawSocketClient.HEADERS, RawSocketClient.END_HEADERS, 1, headers));
+
+            assertEquals(
+                    401,
+                    Json.mapper()
+                            .readTree(client.awaitFrame(RawSocketClient.DATA).array())
+                            .path("status")
+                            .asInt());
+            assertEquals(0, client.awaitFrame(RawSocketClient.RST_STREAM).getInt());
+        }
     }
 
     @Test

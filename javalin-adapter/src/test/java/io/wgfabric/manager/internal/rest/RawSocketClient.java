@@ -1,6 +1,7 @@
 package io.wgfabric.manager.internal.rest;
 
 import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -18,9 +19,9 @@ import org.jspecify.annotations.Nullable;
 
 /** A raw connection to a manager, for sending requests that a regular HTTP client cannot produce. */
 final class RawSocketClient implements AutoCloseable {
-    /** The type code of an HTTP/2 HEADERS frame (RFC 9113 section 6). */
+    // The types of HTTP/2 frames (RFC 9113 section 6).
+    static final int DATA = 0;
     static final int HEADERS = 1;
-
     static final int RST_STREAM = 3;
     static final int SETTINGS = 4;
     static final int PING = 6;
@@ -132,6 +133,20 @@ final class RawSocketClient implements AutoCloseable {
     int read() throws IOException {
         Socket socket = tls == null ? raw : tls;
         return socket.getInputStream().read();
+    }
+
+    /** Skips HTTP/2 frames until one of this type arrives, and returns its payload. */
+    ByteBuffer awaitFrame(int type) throws IOException {
+        var in = new DataInputStream((tls == null ? raw : tls).getInputStream());
+        for (int i = 0; i < 100; i++) {
+            int lengthAndType = in.readInt();
+            in.skipNBytes(5); // the flags and the stream ID
+            byte[] payload = in.readNBytes(lengthAndType >>> 8);
+            if ((lengthAndType & 0xff) == type) {
+                return ByteBuffer.wrap(payload);
+            }
+        }
+        throw new IOException("no frame of type " + type);
     }
 
     /** Returns whether the connection is still open. Waits up to {@code millis} for data, which is discarded. */
