@@ -63,12 +63,12 @@ final class PeerTutorialTest {
 
     @Test
     void testKitExamplePasses(@TempDir Path project) throws IOException {
+        List<String> blocks = codeBlocks(PAGE, "java");
         Path source = Files.writeString(project.resolve("Example.java"), """
                 import static org.junit.jupiter.api.Assertions.assertTrue;
                 import io.wgfabric.test.TestFabric;
                 class Example { public static void main(String[] args) throws Exception { %s } }
-                """.formatted(
-                        codeBlocks(PAGE, "java").get(1)));
+                """.formatted(blocks.get(blocks.size() - 1)));
 
         EmbeddingGuideTest.run(source.toString());
     }
