@@ -33,8 +33,9 @@ has_passed() {
 
 start_stage() {
   echo "==> $1: started (log: ${results#"$PWD"/}/$1.log)"
+  # Linux shares the CPUs equally among sessions, so with setsid, a busy stage cannot starve the tests of another.
   # shellcheck disable=SC2154 # set by the caller
-  timeout --kill-after 60 "${time_limit_minutes}m" .ci/stages "$1" >"$results/$1.log" 2>&1 </dev/null &
+  setsid timeout --kill-after 60 "${time_limit_minutes}m" .ci/stages "$1" >"$results/$1.log" 2>&1 </dev/null &
   running[$!]="$1 $SECONDS"
   free_percent=$((free_percent - cpu_percent[$1]))
 }

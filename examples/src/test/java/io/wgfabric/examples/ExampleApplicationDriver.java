@@ -18,6 +18,7 @@ record ExampleApplicationDriver(Class<?> application) {
 
     /** Starts a cluster of the application. Managers on loopback addresses cannot have tunnels. */
     ClusterDriver start(ClusterDriver.Builder plan, boolean tunnels) {
+        JavaCommandLineBuilder.ensureCdsArchive();
         String prefix = isSpring() ? "FABRIC_MANAGER_" : "SHOP_";
         return plan.withEmbeddedApp(
                         "Shop is ready.",

@@ -1,24 +1,20 @@
 package io.wgfabric.scale.chaos;
 
 import java.time.Duration;
-import java.util.List;
 import java.util.Random;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Runs fault-injection suites against real manager processes. Requires root, nft, e2fsprogs and the prerequisites of
  * {@code fabric lab}.
  *
  * <ul>
- *   <li>{@code -Dchaos.managers=3|5}: number of managers; by default, one run with three and one with five
- *   <li>{@code -Dchaos.seconds=60}: duration of each run
+ *   <li>{@code -Dchaos.managers=3}: number of managers under random faults; the stage {@code soak} has five
+ *   <li>{@code -Dchaos.seconds=60}: duration of the random faults
  *   <li>{@code -Dchaos.rounds=8}: number of times that all managers are killed at once
  *   <li>{@code -Dchaos.rare=true}: also change manager addresses and make clocks jump by days or decades
  *   <li>{@code -Dchaos.seed=N}: repeat the random choices of an earlier run, as far as process timing allows
@@ -38,16 +34,10 @@ final class ChaosTest {
         return Long.getLong("chaos.seed", new Random().nextInt(1_000_000));
     }
 
-    static Stream<Integer> clusterSizes() {
-        Integer configured = Integer.getInteger("chaos.managers");
-        return (configured == null ? List.of(3, 5) : List.of(configured)).stream();
-    }
-
     @Order(1)
-    @ParameterizedTest
-    @MethodSource("clusterSizes")
-    void losesNoDataUnderRandomFaults(int clusterSize) throws InterruptedException {
-        ChaosScenarios.randomFaults(clusterSize, duration(), seed());
+    @Test
+    void losesNoDataUnderRandomFaults() throws InterruptedException {
+        ChaosScenarios.randomFaults(Integer.getInteger("chaos.managers", 3), duration(), seed());
     }
 
     @Order(2)

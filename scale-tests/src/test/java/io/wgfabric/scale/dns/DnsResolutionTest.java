@@ -7,7 +7,6 @@ import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.internal.cluster.NodeDriver;
 import io.wgfabric.simulation.internal.machine.Durations;
 import io.wgfabric.simulation.internal.machine.JavaCommandLineBuilder;
-import io.wgfabric.simulation.internal.machine.ParallelTaskRunner;
 import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -138,12 +137,13 @@ final class DnsResolutionTest extends NamespaceTestBase {
     @Test
     void resolvesManyRecordsWithAndWithoutManagers() {
         cluster.runCliJson("node", "approve", "db");
-        // Concurrent changes share a netmap update, so the agents need not rewrite their hosts files for each.
-        ParallelTaskRunner.map(
-                IntStream.range(0, RECORDS).boxed().toList(),
-                32,
-                n -> cluster.restClient()
-                        .sendWithRetry("POST", "/v1/dns/records", Map.of("name", "r" + n, "target", "db")));
+        // Running agents would rewrite their hosts files for each of the records.
+        List<NodeDriver> agents = List.copyOf(nodes.values());
+        agents.forEach(NodeDriver::kill);
+        for (int n = 0; n < RECORDS; n++) {
+            cluster.restClient().sendWithRetry("POST", "/v1/dns/records", Map.of("name", "r" + n, "target", "db"));
+        }
+        cluster.restart(agents);
         awaitOutput(nodes.values(), "getent ahostsv4 r" + (RECORDS - 1), db.v4());
         resolveAllRecords("up");
         cluster.managers().forEach(NodeDriver::kill);

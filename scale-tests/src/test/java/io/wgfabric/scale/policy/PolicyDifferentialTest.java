@@ -25,12 +25,13 @@ import org.junit.jupiter.api.Test;
 /**
  * Compares {@code policy explain} with real TCP and UDP traffic under random policies, for every kind of source and
  * destination, in both address families and both directions of a connection. {@code -Dpolicy.seed} selects the policies,
- * and {@code -Dpolicy.rounds} their number per test. The flow logs must match that traffic too.
+ * and {@code -Dpolicy.rounds} their number per test, which the stage {@code soak} raises. The flow logs must match that
+ * traffic too.
  */
 @Tag("policy")
 final class PolicyDifferentialTest {
     private static final long SEED = Long.getLong("policy.seed", 1);
-    private static final int ROUNDS = Integer.getInteger("policy.rounds", 3);
+    private static final int ROUNDS = Integer.getInteger("policy.rounds", 1);
     private static final List<String> USERS = List.of("alice", "bob");
     private static final String[] PROBED_PORTS = {"tcp/7", "tcp/80", "tcp/5432", "udp/5432"};
     private static final List<String> RULE_PORTS =
