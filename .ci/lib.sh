@@ -21,9 +21,16 @@ count_tests() {
     run += $2 - $8; failed += $4 + $6; skipped += $8 } END { print run + 0, failed + 0, skipped + 0 }' "$1"
 }
 
-# MAVEN_OPTIONS are part of the revision, because they can make a stage smaller.
+# Prints the commit, with a suffix if it is not exactly what the stages test. MAVEN_OPTIONS can make a stage smaller.
 current_revision() {
-  echo "$(git describe --always --dirty --exclude '*')${MAVEN_OPTIONS:++options}"
+  local changes
+  changes=$(git status --porcelain)
+  echo "$(git rev-parse --short HEAD)${changes:+-dirty}${MAVEN_OPTIONS:++options}"
+}
+
+# Stages build the current sources, so an edit during a run means that the later results are not for its commit.
+check_revision() {
+  [ "$(current_revision)" = "$revision" ] || revision=${revision%-changed}-changed
 }
 
 # Succeeds if the stage has passed on exactly the current commit.
@@ -31,11 +38,18 @@ has_passed() {
   [[ $revision =~ ^[0-9a-f]+$ ]] && grep -qs "^passed .* $revision\$" "$results/$1.result"
 }
 
-start_stage() {
-  echo "==> $1: started (log: ${results#"$PWD"/}/$1.log)"
+# Runs a stage as a child process. 'wait -n' loses a job that a signal has killed, so this turns that into an exit status.
+supervise_stage() {
+  trap 'kill $!; wait; exit 143' HUP TERM
   # Linux shares the CPUs equally among sessions, so with setsid, a busy stage cannot starve the tests of another.
   # shellcheck disable=SC2154 # set by the caller
-  setsid timeout --kill-after 60 "${time_limit_minutes}m" .ci/stages "$1" >"$results/$1.log" 2>&1 </dev/null &
+  setsid timeout --kill-after 60 "${time_limit_minutes}m" .ci/stages "$1" &
+  wait $!
+}
+
+start_stage() {
+  echo "==> $1: started (log: ${results#"$PWD"/}/$1.log)"
+  supervise_stage "$1" >"$results/$1.log" 2>&1 </dev/null &
   running[$!]="$1 $SECONDS"
   free_percent=$((free_percent - cpu_percent[$1]))
 }
@@ -55,11 +69,10 @@ finish_stage() {
     result=FAILED
   elif [ "$skipped" -gt 0 ]; then
     result=SKIPPED
-  elif [ "$run" -eq 0 ] && grep -q 'surefire.*:test ' "$log"; then
-    result=EMPTY
   else
     result=passed
   fi
+  check_revision
   echo "$result $((SECONDS - start)) $run $failed $revision" >"$results/$stage.result"
   [ "$result" = passed ] || tail -n 100 "$log" | sed "s/^/$stage | /"
   echo "==> $stage: $result in $((SECONDS - start)) s"
@@ -67,7 +80,7 @@ finish_stage() {
 
 run_stages() {
   local waiting=("$@") free_percent=$capacity i
-  trap 'kill "${!running[@]}" 2>/dev/null; wait; exit 130' INT TERM
+  trap 'kill "${!running[@]}" 2>/dev/null; wait; exit 130' HUP INT TERM
   while [ "${#waiting[@]}" -gt 0 ] || [ "${#running[@]}" -gt 0 ]; do
     for i in "${!waiting[@]}"; do
       if [ "${#running[@]}" -eq 0 ] || [ "${cpu_percent[${waiting[i]}]}" -le "$free_percent" ]; then

@@ -68,7 +68,7 @@
   </dependencies>
 
   <profiles>
-    <!-- Unpacks Keycloak for the tests that are tagged "keycloak". -->
+    <!-- Unpacks Keycloak for KeycloakSignInTest. -->
     <profile>
       <id>keycloak</id>
       <build>

@@ -65,6 +65,19 @@ final class CiStageCoverageTest {
     }
 
     @Test
+    void everyTestOutsideTheDefaultBuildHasATag() {
+        String beforeProfiles = read(ROOT.resolve("pom.xml")).split("<profiles>", 2)[0];
+        Set<String> defaultModules = matches("<module>(.+?)<", beforeProfiles);
+        List<Path> untagged = modules.stream()
+                .filter(module -> !defaultModules.contains(name(module)))
+                .flatMap(module -> testSources(module).stream())
+                .filter(file -> name(file).endsWith("Test.java") && !read(file).contains("\n@Tag"))
+                .toList();
+
+        assertEquals(List.of(), untagged, "'mvn verify' does not build these classes, so they need a stage's tag");
+    }
+
+    @Test
     void everySuiteSelectsATagThatExists() {
         assertContainsAll(
                 modules.stream()
@@ -77,7 +90,7 @@ final class CiStageCoverageTest {
 
     /** Returns the arguments of the module's {@code Tag} annotations as they are written, with their quotes. */
     private static Set<String> tags(Path module) {
-        return testSources(module).stream()
+        return Stream.concat(testSources(module).stream(), javaFiles(module.resolve("src/testFixtures")).stream())
                 .flatMap(file -> matches("@[\\w.]*\\bTag\\((.+?)\\)", read(file)).stream())
                 .collect(toCollection(TreeSet::new));
     }
@@ -191,8 +204,12 @@ final class CiStageCoverageTest {
     }
 
     private static List<Path> testSources(Path module) {
-        try (Stream<Path> files = Files.walk(module.resolve("src/test/java"))) {
-            return files.filter(Files::isRegularFile).toList();
+        return javaFiles(module.resolve("src/test/java"));
+    }
+
+    private static List<Path> javaFiles(Path directory) {
+        try (Stream<Path> files = Files.walk(directory)) {
+            return files.filter(file -> name(file).endsWith(".java")).toList();
         } catch (NoSuchFileException e) {
             return List.of();
         } catch (IOException e) {
