@@ -58,9 +58,8 @@ final class HostInspector {
     private static final Pattern ADDRESS = Pattern.compile(" inet6? (\\S+) .*scope global");
     private static final Pattern ROUTE = Pattern.compile("(?m)^(default|[0-9a-f]*[.:]\\S+) (?:.*? )?dev (\\S+)");
 
-    /** A session of their own shields the programs from the signals of a closing terminal. */
-    private final ProcessRunner runner =
-            new ProcessRunner(ProcessRunner.locate("setsid") == null ? List.of() : List.of("setsid"));
+    /** A cutover must finish even if the operator's terminal closes. */
+    private final ProcessRunner runner = ProcessRunner.detached();
 
     private final Set<String> overlayInterfaces;
 

@@ -41,11 +41,30 @@ public final class ProcessRunner {
     /** A cache of executable paths. The agent looks some up in every reconcile pass. */
     private static final Map<String, Path> PATH_CACHE = new ConcurrentHashMap<>();
 
+    /** Prints one byte, and then runs its arguments. Without that byte, the command has not started. */
+    private static final List<String> CONFIRM_START = List.of("sh", "-c", "echo; exec \"$@\"", "-");
+
+    private static final int MAX_START_ATTEMPTS = 5;
+
     private final List<String> prefix;
+    private final boolean confirmsStart;
 
     /** Creates a runner that prepends a prefix such as {@code ip netns exec NAME} to every command. */
     public ProcessRunner(List<String> prefix) {
+        this(prefix, false);
+    }
+
+    ProcessRunner(List<String> prefix, boolean confirmsStart) {
         this.prefix = List.copyOf(prefix);
+        this.confirmsStart = confirmsStart;
+    }
+
+    /**
+     * Returns a runner whose commands survive Ctrl-C and a closing terminal, provided that {@code setsid} is installed.
+     * Each command gets its own session. Until it has one, such a signal still kills it, so it is then started again.
+     */
+    public static ProcessRunner detached() {
+        return locate("setsid") == null ? new ProcessRunner(List.of()) : new ProcessRunner(List.of("setsid"), true);
     }
 
     /** The exit status and output of a subprocess. */
@@ -152,6 +171,27 @@ public final class ProcessRunner {
 
     /** Starts a long-running process, which the caller must stop. Throws if the program is not installed. */
     public Process start(List<String> command) {
+        return confirmsStart ? startConfirmed(command) : spawn(command);
+    }
+
+    private Process startConfirmed(List<String> command) {
+        List<String> confirming = new ArrayList<>(CONFIRM_START);
+        confirming.addAll(command);
+        String reason = "it was killed";
+        for (int attempt = 0; attempt < MAX_START_ATTEMPTS; attempt++) {
+            try {
+                Process process = spawn(confirming);
+                if (process.getInputStream().read() >= 0) {
+                    return process;
+                }
+            } catch (IOException | NetworkConfigException e) {
+                reason = String.valueOf(e.getMessage());
+            }
+        }
+        throw new NetworkConfigException("cannot start '" + command.get(0) + "': " + reason);
+    }
+
+    private Process spawn(List<String> command) {
         List<String> argv = new ArrayList<>(prefix);
         argv.addAll(command);
         Path program = locate(argv.get(0));
