@@ -707,7 +707,7 @@
   </build>
 
   <profiles>
-    <!-- Runs the tests that need only a JDK but take more than about two seconds each, instead of the fast ones. -->
+    <!-- Runs the tests that need only a JDK but have the tag "slow", instead of the fast ones. -->
     <profile>
       <id>slow</id>
       <properties>
@@ -854,7 +854,7 @@
         <module>dist</module>
       </modules>
     </profile>
-    <!-- Adds the tests with Kafka, MongoDB and other large libraries; the stage 'embedding' runs them. -->
+    <!-- Adds the tests with Kafka, MongoDB and other large libraries; the stage 'libraries' runs them. -->
     <profile>
       <id>libraries</id>
       <modules>

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -27,6 +28,7 @@ import tools.jackson.databind.JsonNode;
 
 /** Tests the commands that grant, show and end access. The tests share a manager, and use different names. */
 @Execution(ExecutionMode.SAME_THREAD)
+@Tag("slow")
 class AccessCommandsTest {
     @TempDir
     private static Path root;

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
  * Tests the CLI commands for access policies. Also covers the commands for node names, tags and DNS records, which
  * policies use.
  */
+@Tag("slow")
 class AccessPolicyCommandTest extends ClusterTestBase {
     private static final String POLICY = """
             # Only web may connect to db.
@@ -166,7 +167,6 @@ class AccessPolicyCommandTest extends ClusterTestBase {
     }
 
     @Test
-    @Tag("slow")
     void setsTestsExplainsAndRevertsPolicy() throws Exception {
         ManagerServer manager = cluster.init("m1");
         join(manager, "app-1");

@@ -38,6 +38,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@code fabric apply} against real managers, using the example in the runbook and variations of it. */
+@Tag("slow")
 class ApplyCommandTest extends ClusterTestBase {
     private static final String NO_CHANGES = "No changes.\n";
 
@@ -148,7 +149,6 @@ class ApplyCommandTest extends ClusterTestBase {
     }
 
     @Test
-    @Tag("slow")
     void replacesPresentSectionsAndKeepsOmittedOnes() throws IOException {
         ManagerServer manager = bootstrap("m1");
         provision(manager, example);

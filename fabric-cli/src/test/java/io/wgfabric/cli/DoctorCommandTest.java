@@ -30,9 +30,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
+@Tag("slow")
 class DoctorCommandTest extends ClusterTestBase {
     private CapturedCliResult run(String... extraArguments) {
         String[] doctor = {"doctor", "--data", root.resolve("m1").toString()};

@@ -20,9 +20,11 @@ import io.wgfabric.manager.internal.client.RestFabricClient;
 import java.util.Map;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Enforces the module dependency rules. docs/concepts/architecture.md describes the modules. */
+@Tag("slow")
 final class ModuleBoundariesTest {
     private static JavaClasses productionClasses = new ClassFileImporter().importClasses();
 

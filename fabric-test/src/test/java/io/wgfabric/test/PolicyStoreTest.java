@@ -8,8 +8,10 @@ import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.PolicySelector;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 final class PolicyStoreTest extends InMemoryFabricTestBase {
     @Test
     void eachChangeCreatesAVersion() {

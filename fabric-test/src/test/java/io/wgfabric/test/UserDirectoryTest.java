@@ -19,9 +19,11 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests how an application manages its own users, without an identity provider. */
+@Tag("slow")
 final class UserDirectoryTest extends InMemoryFabricTestBase {
     private CompletionStage<TokenIssuer.IssuedToken> issueForCustomer() {
         var spec = CreateTokenRequest.builder()

@@ -19,9 +19,11 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs the diagnostics against real managers with injected faults. */
+@Tag("slow")
 class DoctorTest extends ClusterTestBase {
     private List<DiagnosticResult> diagnose(String name) {
         return Doctor.diagnose(root.resolve(name), null, false, InstantSource.system());

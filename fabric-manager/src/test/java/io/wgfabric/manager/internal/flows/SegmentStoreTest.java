@@ -33,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("slow")
 class SegmentStoreTest {
     private static final long MAX_BYTES = 4 << 20;
     private static final int WEB = 1;
@@ -90,7 +91,6 @@ class SegmentStoreTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"floods", "scans", "frames the client"})
-    @Tag("slow")
     void attackerEvictsOnlyItsOwnFlood(String attack) throws IOException {
         history.add(DB, row(WEB, DB, 5432, true, 1));
         attack(attack);
@@ -174,7 +174,6 @@ class SegmentStoreTest {
     }
 
     @Test
-    @Tag("slow")
     void visitSurvivesAlthoughTheServerHasUsedUpEveryShare() throws IOException {
         for (int i = 0; i < 30; i++) {
             history.add(DB, scan(DB, WEB, true));

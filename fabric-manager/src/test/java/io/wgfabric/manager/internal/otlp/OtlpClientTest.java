@@ -32,6 +32,7 @@ import java.util.function.IntUnaryOperator;
 import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -40,6 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
 /** Tests the responses that a real collector does not send on demand. */
+@Tag("slow")
 class OtlpClientTest {
     private static final List<OtlpRecord> RECORDS = Collections.nCopies(4, OtlpRecord.ofGap("1", Instant.EPOCH, "x"));
 

@@ -14,9 +14,11 @@ import io.wgfabric.protocol.internal.wire.EnrollmentMessages.NodeSignIn;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
+@Tag("slow")
 class AccountResourceTest extends ManagerTestBase {
     private static final String APPROVALS = "/v1/account/approvals";
     private static final String RESULT = "/v1/join/sign-in/result";

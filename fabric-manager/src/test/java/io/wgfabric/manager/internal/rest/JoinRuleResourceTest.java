@@ -41,6 +41,7 @@ import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
 /** Joins workloads by JWT through the REST API. {@code .ci/kubernetes} does so with the tokens of a real issuer. */
+@Tag("slow")
 class JoinRuleResourceTest {
     private static final String SUBJECT = "system:serviceaccount:vpn:agent";
     private static final Duration LIFETIME = Duration.ofMinutes(10);
@@ -151,7 +152,6 @@ class JoinRuleResourceTest {
     }
 
     @Test
-    @Tag("slow")
     void pastedKeysSelectAmongRulesOfOneIssuer() throws Exception {
         RSAKey key = new RSAKeyGenerator(2048).generate();
         var east = rule(Map.of("jwks", new JWKSet(issuer.key).toString()));

@@ -14,12 +14,14 @@ import java.net.URI;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 
 /** Tests the provider behavior that the specifications allow, or that common providers document, and its diagnosis. */
+@Tag("slow")
 class OidcConformanceTest extends SingleSignOnTestBase {
     private static final Map<String, Object> USER_INFO = Map.of("sub", "1", "groups", List.of("operators"));
 

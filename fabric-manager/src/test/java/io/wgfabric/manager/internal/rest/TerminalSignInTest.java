@@ -27,12 +27,14 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /** Tests the device flow that managers run for the CLI, and the CLI's handling of rotating refresh tokens. */
+@Tag("slow")
 class TerminalSignInTest extends SingleSignOnTestBase {
     private final TerminalSignInClient client = ManagerApiClientFactory.signInClient();
 

@@ -28,9 +28,11 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the lifecycle of web UI sessions and their protection against cross-site requests. */
+@Tag("slow")
 class WebSessionTest extends ManagerTestBase {
     private static final String[] SAME_ORIGIN_HEADERS = {CsrfGuard.HEADER, "1", "Sec-Fetch-Site", "same-origin"};
 

@@ -12,8 +12,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 final class OwnClientAcceptorTest extends ProxyTestBase {
     /** Keeps all waiting connections in one batch, even on a busy host. */
     private static final int BATCH_WAIT_MILLIS = 2_000;

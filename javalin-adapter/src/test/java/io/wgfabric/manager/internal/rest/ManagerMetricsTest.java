@@ -19,12 +19,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
 /**
  * Tests that managers export every metric used by the alerts and the dashboard. Also checks that runbook links resolve.
  */
+@Tag("slow")
 class ManagerMetricsTest {
     static final Path DEPLOY = Path.of("..", "deploy");
     private static final Pattern METRIC_NAME = Pattern.compile("\\b(?:fabric|jvm|process)_[a-z_]+\\b");
