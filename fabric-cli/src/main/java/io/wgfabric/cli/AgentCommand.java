@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.Predicate;
 import java.util.logging.Level;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -66,9 +67,9 @@ abstract class AgentCommand implements Callable<Integer> {
         userspaceOptions.readOptions(parser);
     }
 
-    /** Returns whether this process joins again after the removal of the agent's node. */
-    boolean prepareRejoin(Agent agent) {
-        return false;
+    /** Returns what decides whether to join again after the node's removal, or null if this process never does. */
+    @Nullable Predicate<Agent> rejoinCondition() {
+        return null;
     }
 
     /** Runs a node that has joined before. Returns whether to join again. */
@@ -87,7 +88,7 @@ abstract class AgentCommand implements Callable<Integer> {
         userspaceOptions.requireUnused();
         String message = "Starting node " + identity.name() + " on " + identity.interfaceName() + ".";
         return agentOptions.runAgent(
-                store, managerOption.addressStrings(), message, false, this::prepareRejoin, nodeOptions.out());
+                store, managerOption.addressStrings(), message, false, rejoinCondition(), nodeOptions.out());
     }
 
     /** Runs a userspace node, and prints the message once it listens. Returns whether to join again. */
@@ -100,7 +101,7 @@ abstract class AgentCommand implements Callable<Integer> {
                 daemon.node().localApi(),
                 daemon,
                 () -> nodeOptions.println(message),
-                this::prepareRejoin,
+                rejoinCondition(),
                 nodeOptions.out());
     }
 
@@ -220,7 +221,11 @@ abstract class AgentCommand implements Callable<Integer> {
         }
 
         @Override
-        boolean prepareRejoin(Agent agent) {
+        @Nullable Predicate<Agent> rejoinCondition() {
+            return credential.isWorkload() ? this::prepareRejoin : null;
+        }
+
+        private boolean prepareRejoin(Agent agent) {
             retained = agent.retainedSettings();
             return credential.prepareRejoin(agent);
         }
@@ -299,8 +304,7 @@ abstract class AgentCommand implements Callable<Integer> {
                 return false;
             }
             boolean leavesOnStop = response.node().ephemeral() && !resumed;
-            return agentOptions.runAgent(
-                    store, List.of(), message, leavesOnStop, this::prepareRejoin, nodeOptions.out());
+            return agentOptions.runAgent(store, List.of(), message, leavesOnStop, rejoinCondition(), nodeOptions.out());
         }
 
         private static String joinMessage(JoinResponse response, String location) {

@@ -48,7 +48,7 @@ final class AgentOptions {
             List<String> managers,
             String message,
             boolean leaveOnStop,
-            Predicate<Agent> rejoins,
+            @Nullable Predicate<Agent> rejoins,
             PrintWriter out)
             throws IOException, InterruptedException {
         DirectoryLock lock = lock(store);
@@ -112,7 +112,7 @@ final class AgentOptions {
             LocalApiServer localApi,
             Closeable shutdown,
             Runnable onReady,
-            Predicate<Agent> rejoins,
+            @Nullable Predicate<Agent> rejoins,
             PrintWriter out)
             throws IOException, InterruptedException {
         if (metricsFile != null) {
@@ -138,8 +138,11 @@ final class AgentOptions {
             stop.run();
         }
         onReady.run();
+        if (rejoins != null) {
+            agent.setReplaceable();
+        }
         Optional<String> removal = agent.awaitRemoval();
-        boolean joinsAgain = rejoins.test(agent);
+        boolean joinsAgain = rejoins != null && rejoins.test(agent);
         if (joinsAgain) {
             Runtime.getRuntime().removeShutdownHook(hook);
             shutdown.close();

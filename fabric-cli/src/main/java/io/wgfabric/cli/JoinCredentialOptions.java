@@ -95,7 +95,7 @@ final class JoinCredentialOptions {
 
     /** Prepares a workload's next join after its agent has ended. Returns false if the node stays out. */
     boolean prepareRejoin(Agent agent) {
-        rejoinClient = isSet(idTokenFile) ? agent.rejoinClient().orElse(null) : null;
+        rejoinClient = agent.rejoinClient().orElse(null);
         return rejoinClient != null;
     }
 
@@ -118,5 +118,9 @@ final class JoinCredentialOptions {
                 EnrollmentClient.NO_TIMEOUT,
                 console::progress,
                 joiner);
+    }
+
+    boolean isWorkload() {
+        return isSet(idTokenFile);
     }
 }

@@ -25,7 +25,7 @@ import picocli.CommandLine.Spec;
         name = "recover",
         description = "Recover from permanent loss of quorum by making this manager the only one."
                 + " It keeps its state; the other managers are removed and must join as new"
-                + " ones. Run this only on the manager with the highest revision.",
+                + " ones. Run this only on the manager with the greatest log position, which the plan shows.",
         footer = {
             "  fabric server recover                                 show the plan",
             "  fabric server recover --yes --reason \"two disks failed\"",
@@ -90,6 +90,13 @@ final class RecoverQuorumCommand implements Callable<Integer> {
     private static void printPlan(QuorumRecovery.RecoveryPlan plan, PrintWriter out) {
         out.println("Cluster " + plan.cluster() + " will continue from revision " + plan.revision() + " with "
                 + plan.survivor() + " as the only manager.");
+        var position = plan.position();
+        out.println("Log position: " + position.generation() + "." + position.term() + "." + position.index()
+                + " (if several managers survive, recover the one with the greatest, compared like a version number).");
+        if (plan.isOldCopy()) {
+            out.println(
+                    "This data directory is an old copy: another manager has changes that it lacks. Recover on that one if you can.");
+        }
         out.println(
                 plan.dropped().isEmpty()
                         ? "The cluster has no other managers to remove."

@@ -22,11 +22,13 @@ import io.wgfabric.cli.support.ManagerAddressOption;
 import io.wgfabric.cli.support.PassphraseOptions;
 import io.wgfabric.core.TokenIssuer.IssuedToken;
 import io.wgfabric.core.internal.command.Command.SetMeshSettings;
+import io.wgfabric.core.internal.log.UnusableLogException;
 import io.wgfabric.core.internal.replica.ReplicaDivergedException;
 import io.wgfabric.javalin.internal.RestServer;
 import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
 import io.wgfabric.manager.internal.server.ManagerDependencies;
 import io.wgfabric.manager.internal.server.ManagerServer;
+import io.wgfabric.manager.internal.server.RecoveryAdvice;
 import io.wgfabric.manager.internal.server.ReplicatedLogFactory;
 import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.protocol.internal.crypto.NativeCryptoInstaller;
@@ -142,15 +144,21 @@ final class ServerCommand {
             boolean removed = server.awaitStop();
             Throwable failure = server.haltCause();
             if (removed) {
-                printError(err, "this manager was removed from the cluster; its data directory can no longer be used");
+                printError(err, "this manager was removed from the cluster; its data directory is no longer used");
             } else if (failure != null) {
-                String remedy = failure instanceof ReplicaDivergedException
-                        ? ""
-                        : "; check the disk and the log above, then run 'fabric server run'";
-                printError(err, "this manager stopped: " + ErrorMessageFormatter.oneLine(failure) + remedy);
+                printError(err, "this manager stopped: " + ErrorMessageFormatter.oneLine(failure) + remedyFor(failure));
             }
             removeHook(shutdownHook);
             return removed || failure != null ? 1 : 0;
+        }
+
+        private String remedyFor(Throwable failure) throws IOException {
+            if (UnusableLogException.find(failure).isPresent()) {
+                return "; " + RecoveryAdvice.forUnusableLog(options.dataDir());
+            }
+            return failure instanceof ReplicaDivergedException
+                    ? ""
+                    : "; check the disk and the log above, then run 'fabric server run'";
         }
 
         /**
@@ -312,12 +320,11 @@ final class ServerCommand {
 
         @Override
         ManagerServer start(ServerOptions serverOptions, ManagerDependencies environment) throws IOException {
-            return ManagerServer.join(
-                    serverOptions.dataDir(),
-                    serverOptions.settings(environment.progress()),
-                    token,
-                    managerOption.addresses(),
-                    environment);
+            Path dataDir = serverOptions.dataDir();
+            ServerSettings settings = serverOptions.settings(environment.progress());
+            return exitsAfterStart()
+                    ? ManagerServer.joinAsLearner(dataDir, settings, token, managerOption.addresses(), environment)
+                    : ManagerServer.join(dataDir, settings, token, managerOption.addresses(), environment);
         }
 
         @Override
@@ -327,7 +334,8 @@ final class ServerCommand {
                 out.println("It inherits no command-line options. To see what is missing, run: fabric doctor");
             });
             out.println("Manager " + server.self().name() + " has joined cluster "
-                    + server.fabric().view().cluster().orElseThrow().id() + " as a voter.");
+                    + server.fabric().view().cluster().orElseThrow().id()
+                    + (exitsAfterStart() ? ". It becomes a voter when you start it." : " as a voter."));
         }
     }
 

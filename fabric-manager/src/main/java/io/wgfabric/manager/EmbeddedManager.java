@@ -9,6 +9,8 @@ import io.wgfabric.api.policy.FlowQuery;
 import io.wgfabric.api.policy.FlowResult;
 import io.wgfabric.api.security.Authorizer;
 import io.wgfabric.core.EmbeddedFabric;
+import io.wgfabric.core.internal.log.RaftMemberStatus;
+import io.wgfabric.core.internal.log.RaftRole;
 import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.http.RestResponse;
@@ -227,15 +229,20 @@ public final class EmbeddedManager implements AutoCloseable {
     public Status status() {
         Status current = status;
         RestService currentService = service;
-        return current.phase() == Phase.READY
-                        && currentService != null
-                        && currentService.context().fabric().log().status().leader() == null
-                ? new Status(
+        if (current.phase() != Phase.READY || currentService == null) {
+            return current;
+        }
+        RaftMemberStatus log = currentService.context().fabric().log().status();
+        if (log.role() == RaftRole.STALLED) {
+            return new Status(Phase.NO_LEADER, "this manager has stalled, usually because its disk hangs; see its log");
+        }
+        return log.leader() != null
+                ? current
+                : new Status(
                         Phase.NO_LEADER,
                         replication
                                 .channelProblem()
-                                .orElse("no leader elected; a majority of the members must be running"))
-                : current;
+                                .orElse("no leader elected; a majority of the members must be running"));
     }
 
     /**

@@ -269,6 +269,14 @@ public final class Agent implements AgentLauncher.RunningAgent {
         return Optional.ofNullable(rejoinClient).filter(any -> !store.hasJoined());
     }
 
+    /**
+     * Declares that the caller can join again by itself, as a workload can. The agent then gives up its node if a restored
+     * cluster has no record of it. Any other node waits, because a later backup may contain it.
+     */
+    public void setReplaceable() {
+        receiver.setReplaceable();
+    }
+
     /** Returns the settings to restore after a join with the {@link #rejoinClient}. */
     public RetainedSettings retainedSettings() {
         return retainedSettings;

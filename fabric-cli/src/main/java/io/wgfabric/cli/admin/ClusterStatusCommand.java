@@ -6,6 +6,7 @@ import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.WatchOption;
 import io.wgfabric.cli.support.AbstractApiCommand;
+import io.wgfabric.manager.client.model.NodeInfo;
 import io.wgfabric.manager.client.model.StatusResponse;
 import io.wgfabric.manager.client.model.StatusResponse.ManagerInfo;
 import io.wgfabric.manager.client.model.StatusResponse.RaftInfo;
@@ -58,6 +59,15 @@ public final class ClusterStatusCommand extends AbstractApiCommand {
             appendField(out, "Degraded", status.degradedNodes() + " of the online nodes; see 'fabric node list'");
         }
         appendField(out, "Tokens", status.tokens());
+        for (ManagerInfo manager : managers) {
+            if (isOnlineButDisconnected(manager)) {
+                appendField(
+                        out,
+                        "Replication",
+                        status.manager().name() + " has no connection to " + manager.name()
+                                + "; if that lasts, run 'fabric doctor' on both");
+            }
+        }
         if (status.exportProblem() != null) {
             appendField(out, "Log export", status.exportProblem());
         }
@@ -80,7 +90,7 @@ public final class ClusterStatusCommand extends AbstractApiCommand {
         TextTable table = TextTable.of(header);
         for (ManagerInfo manager : managers) {
             List<Object> row = new ArrayList<>(
-                    List.of(manager.id(), manager.name(), manager.role(), manager.status(), text(manager.api())));
+                    List.of(manager.id(), manager.name(), roleOf(manager), manager.status(), text(manager.api())));
             if (wide) {
                 boolean isVoter = status.voters().contains(manager.id().text());
                 row.addAll(List.of(isVoter ? "yes" : "no", "level " + manager.maxFeatureLevel()));
@@ -103,5 +113,14 @@ public final class ClusterStatusCommand extends AbstractApiCommand {
 
     private static void appendField(StringBuilder out, String label, @Nullable Object value) {
         out.append(label + " ".repeat(14 - label.length()) + text(value) + "\n");
+    }
+
+    private static String roleOf(ManagerInfo manager) {
+        return isOnlineButDisconnected(manager) ? "disconnected" : manager.role();
+    }
+
+    /** The heartbeats of a manager can arrive through a third one. */
+    private static boolean isOnlineButDisconnected(ManagerInfo manager) {
+        return manager.lacksConnection() && manager.status().equals(NodeInfo.Status.ONLINE.text());
     }
 }

@@ -303,6 +303,7 @@ final class Doctor {
         }
         findings.addAll(ManagerHealthChecks.checkClusterTime(reports));
         findings.addAll(ManagerHealthChecks.checkState(reports));
+        findings.addAll(ManagerHealthChecks.checkReplication(reports));
         findings.addAll(ManagerHealthChecks.checkVersions(reports));
         findings.addAll(ManagerHealthChecks.checkPolicy(reports));
         findings.addAll(ManagerHealthChecks.checkLogExport(reports));

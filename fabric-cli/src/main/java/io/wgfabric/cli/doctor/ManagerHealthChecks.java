@@ -6,11 +6,13 @@ import static io.wgfabric.cli.doctor.DiagnosticResult.warning;
 import static io.wgfabric.cli.output.CountFormat.pluralize;
 
 import io.wgfabric.api.ApiProblemType;
+import io.wgfabric.api.common.NodeId;
 import io.wgfabric.core.internal.presence.ClusterClock;
 import io.wgfabric.manager.client.FabricClientException;
 import io.wgfabric.manager.client.model.ClusterTimeInfo;
 import io.wgfabric.manager.client.model.NodeInfo;
 import io.wgfabric.manager.client.model.StatusResponse;
+import io.wgfabric.manager.client.model.StatusResponse.ManagerInfo;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -261,6 +264,36 @@ final class ManagerHealthChecks {
         return findings;
     }
 
+    /** Warns of a cluster that the loss of one manager stops although it has two, and of broken links between managers. */
+    static List<DiagnosticResult> checkReplication(List<ManagerReport> reports) {
+        List<StatusResponse> statuses = reports.stream()
+                .map(ManagerReport::status)
+                .filter(Objects::nonNull)
+                .toList();
+        List<DiagnosticResult> findings = new ArrayList<>();
+        if (statuses.stream()
+                .anyMatch(status -> knowsLeader(status) && status.voters().size() == 2)) {
+            findings.add(warning(
+                    "quorum",
+                    "two managers tolerate no failure: changes stop if either one does",
+                    "add a third manager with 'fabric token create --role manager'"));
+        }
+        Set<NodeId> responding =
+                statuses.stream().map(status -> status.manager().id()).collect(Collectors.toSet());
+        for (StatusResponse status : statuses) {
+            for (ManagerInfo other : status.managers()) {
+                if (other.lacksConnection() && responding.contains(other.id())) {
+                    findings.add(warning(
+                            "replication",
+                            status.manager().name() + " has no connection to " + other.name()
+                                    + ", although both are running",
+                            "open 7800/tcp between them, and read their logs"));
+                }
+            }
+        }
+        return findings;
+    }
+
     private static boolean knowsLeader(@Nullable StatusResponse status) {
         return status != null && status.leader() != null;
     }
@@ -279,10 +312,11 @@ final class ManagerHealthChecks {
                         .collect(Collectors.joining(", "));
                 String message = "the managers have different data at revision "
                         + group.getKey().revision() + "; checksums: " + digests;
-                findings.add(failed(
-                        STATE_CHECK,
-                        message,
-                        "replace the diverged manager (see docs/runbook/backup-and-recovery.md)"));
+                findings.add(
+                        failed(
+                                STATE_CHECK,
+                                message,
+                                "keep every data directory, and replace only a manager that a majority contradicts (see docs/runbook/backup-and-recovery.md)"));
             }
         }
         StateVersion newest = byStateVersion.lastKey();

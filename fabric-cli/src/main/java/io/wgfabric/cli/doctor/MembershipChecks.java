@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** Checks that the local node takes part in the cluster: its status, its route approvals and its tunnels. */
 final class MembershipChecks {
@@ -49,7 +50,7 @@ final class MembershipChecks {
                 .filter(Objects::nonNull)
                 .findFirst();
         try {
-            return cluster.isPresent() ? checkMember(cluster.get()) : checkExclusion(reports);
+            return cluster.isPresent() ? checkMember(cluster.get(), reports) : checkExclusion(reports);
         } catch (IOException | FabricClientException e) {
             return List.of(failed("node", "cannot get this node's status", String.valueOf(e.getMessage())));
         }
@@ -71,7 +72,7 @@ final class MembershipChecks {
                 .orElse(List.of());
     }
 
-    private List<DiagnosticResult> checkMember(StatusResponse cluster) throws IOException {
+    private List<DiagnosticResult> checkMember(StatusResponse cluster, List<ManagerReport> reports) throws IOException {
         IdentityStore.Identity identity = store.identity();
         NodeInfo node = api.getNode(identity.node().text()).value();
         String status = node.lifecycle().status();
@@ -94,23 +95,32 @@ final class MembershipChecks {
         findings.addAll(NodeHealthChecks.checkRouteApprovals(node, cluster.pools()));
         if (identity.role() != NodeRole.MGMT && store.netmapFile().read().isPresent()) {
             Netmap netmap = store.netmap();
-            checkEpoch(netmap, cluster).ifPresent(findings::add);
+            checkEpoch(netmap, cluster, reports).ifPresent(findings::add);
             checkExitNode(netmap).ifPresent(findings::add);
         }
         return findings;
     }
 
-    /** Detects a restore that has reused an epoch. A follower or an earlier response may simply lag behind. */
-    private Optional<DiagnosticResult> checkEpoch(Netmap netmap, StatusResponse cluster) {
-        Predicate<StatusResponse> isBehind = status -> status.manager().equals(status.leader())
+    /**
+     * Detects a restore that has reused an epoch. One manager proves nothing, because it may lag or run from an old disk.
+     * So all that respond must be behind, and the leader must still be behind after the node has got its netmap.
+     */
+    private Optional<DiagnosticResult> checkEpoch(Netmap netmap, StatusResponse cluster, List<ManagerReport> reports) {
+        Predicate<@Nullable StatusResponse> isBehind = status -> status != null
+                && status.stale() == null
                 && new StateVersion(status.epoch(), status.revision()).isBefore(netmap.stateVersion());
+        Predicate<StatusResponse> isLeader = status -> status.manager().equals(status.leader());
         return cluster.epoch() > 1
-                        && isBehind.test(cluster)
-                        && isBehind.test(api.getStatus().value())
+                        && reports.stream()
+                                .map(ManagerReport::status)
+                                .filter(Objects::nonNull)
+                                .allMatch(isBehind)
+                        && isBehind.and(isLeader).test(api.getStatus().value())
                 ? Optional.of(failed(
                         "epoch",
                         "this node rejects updates, because the cluster is older than its " + netmap.stateVersion(),
-                        "restore the backup again with 'fabric restore --epoch " + (netmap.epoch() + 1) + "'"))
+                        "unless a manager with later data is left, restore the backup again with 'fabric restore --epoch "
+                                + (netmap.epoch() + 1) + "'"))
                 : Optional.empty();
     }
 

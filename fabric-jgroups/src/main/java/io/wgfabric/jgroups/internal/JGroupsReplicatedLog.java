@@ -1,5 +1,6 @@
 package io.wgfabric.jgroups.internal;
 
+import io.wgfabric.core.internal.log.MemberAccess;
 import io.wgfabric.core.internal.log.RaftLogMetricsListener;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.core.internal.log.RaftRole;
@@ -30,6 +31,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import org.jgroups.protocols.raft.RAFT;
 import org.jspecify.annotations.Nullable;
@@ -46,7 +48,7 @@ import org.jspecify.annotations.Nullable;
  * StoppedRaftLog.create(directory, "shop", "m1", null);
  * ReplicatedLog log = JGroupsReplicatedLog.builder(directory, "shop", "m1")
  *         .network(new TcpNetwork(bind, advertised, () -> otherMembers))
- *         .tls(context, identities)
+ *         .tls(this::newContext, identities)
  *         .build();
  * log.start(replica);
  * }</pre>
@@ -257,9 +259,9 @@ public final class JGroupsReplicatedLog implements ReplicatedLog {
         private final String self;
         private long epoch = 1;
         private @Nullable MemberNetwork network;
-        private @Nullable SSLContext tls;
+        private @Nullable Supplier<SSLContext> tls;
         private Function<X509Certificate[], Optional<String>> identities = chain -> Optional.empty();
-        private Predicate<String> allowedMembers = name -> true;
+        private Function<String, MemberAccess> memberAccess = name -> MemberAccess.ALLOWED;
         private Predicate<InetAddress> allowedSources = address -> true;
         private Duration electionTimeout = Duration.ofMillis(600);
         private long snapshotBytes = 8 << 20;
@@ -288,23 +290,23 @@ public final class JGroupsReplicatedLog implements ReplicatedLog {
         /**
          * Sets the credentials for mutual TLS 1.3.
          *
-         * @param context presents this member's certificate; its trust manager decides who can complete a handshake
+         * @param context creates a new context for each connection, so that no session can be resumed. The context
+         *     presents this member's certificate, and its trust manager decides who can complete a handshake
          * @param memberNames maps a certificate chain, leaf first, to the member that it currently identifies. It is
          *     called for every message, so it must be fast. If it returns empty, the connection is closed
          */
-        public Builder tls(SSLContext context, Function<X509Certificate[], Optional<String>> memberNames) {
+        public Builder tls(Supplier<SSLContext> context, Function<X509Certificate[], Optional<String>> memberNames) {
             tls = context;
             identities = memberNames;
             return this;
         }
 
         /**
-         * Restricts which members may connect. The filter is called for every message, and its result may change. A
-         * denied member is disconnected, unless it is a voter: it then still replicates, because the others may need
-         * its vote to remove it, but its commands, reads and broadcasts are dropped. Default: all are allowed.
+         * Restricts what each member may do. The function is called for every message, and its result may change.
+         * Default: all are allowed.
          */
-        public Builder allowedMembers(Predicate<String> filter) {
-            allowedMembers = filter;
+        public Builder memberAccess(Function<String, MemberAccess> accessByName) {
+            memberAccess = accessByName;
             return this;
         }
 
@@ -355,7 +357,7 @@ public final class JGroupsReplicatedLog implements ReplicatedLog {
             }
             var transport = new TransportConfig(cluster + "/" + epoch, network, tls, identities, allowedSources);
             return new JGroupsReplicatedLog(new MemberConfig(
-                    directory, cluster, self, transport, allowedMembers, electionTimeout, snapshotBytes));
+                    directory, cluster, self, transport, memberAccess, electionTimeout, snapshotBytes));
         }
     }
 }

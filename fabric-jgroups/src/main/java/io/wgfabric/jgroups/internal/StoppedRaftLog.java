@@ -108,6 +108,23 @@ public final class StoppedRaftLog implements Closeable {
         }
     }
 
+    /** The end of a log. Of two logs, the one with the greater position has every entry that the other has committed. */
+    public record Position(long generation, long term, long index) {}
+
+    /**
+     * Returns the position of the last entry that {@link #replay} applies. The number of entries cannot rank logs: a
+     * deposed leader may have many that were never committed (Raft paper, section 5.4.1).
+     */
+    public Position position() {
+        long term = storage.termAt(lastEffective);
+        return new Position(Generation.numberOf(term), Generation.positionOf(term), lastEffective);
+    }
+
+    /** Returns whether another member has proved that the directory is an old copy. */
+    public static boolean isOldCopy(Path directory) {
+        return Files.exists(directory.resolve(DurableLog.OLD_COPY_FILE));
+    }
+
     /** Returns the names of the voters of the last generation that this member knows to have started. */
     public SortedSet<String> voters() {
         return generation.voterNames();
@@ -128,6 +145,7 @@ public final class StoppedRaftLog implements Closeable {
             var stop = new LogEntry(term, Proposal.stop(term, generation).encode());
             lastEffective = storage.append(lastEffective + 1, LogEntries.create(stop));
             storage.commitIndex(lastEffective).currentTerm(generation.firstTerm());
+            storage.setOldCopy(false);
         } catch (UncheckedIOException e) {
             throw e.getCause();
         }

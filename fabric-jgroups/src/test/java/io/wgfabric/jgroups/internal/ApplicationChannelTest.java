@@ -25,7 +25,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import javax.net.ssl.SSLContext;
 import org.jgroups.Address;
 import org.jgroups.JChannel;
 import org.jgroups.Message;
@@ -206,7 +205,7 @@ final class ApplicationChannelTest extends ClusterTestBase {
     @Test
     void memberOfTheChannelWithoutClusterCertificateGetsNothing() throws Exception {
         Member leader = formOnChannels();
-        SSLContext foreign = new TestCertificateAuthority("other CA").contextFor("d");
+        var foreign = new TestCertificateAuthority("other CA").contextsFor("d");
         cluster.configure(
                 (id, builder) -> builder.tls(foreign, chain -> Optional.of(TestCertificateAuthority.memberOf(chain))));
         JChannel channel = newChannel("d");

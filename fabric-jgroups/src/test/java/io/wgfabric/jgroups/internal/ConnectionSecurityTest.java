@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.core.internal.log.MemberAccess;
 import io.wgfabric.core.internal.log.contract.ReplicatedLogTestCluster.Member;
 import io.wgfabric.jgroups.internal.transport.TcpNetwork;
 import java.io.ByteArrayOutputStream;
@@ -30,6 +31,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSocket;
 import org.jgroups.Address;
 import org.jgroups.ObjectMessage;
 import org.jgroups.protocols.raft.AppendEntriesRequest;
@@ -143,7 +145,7 @@ final class ConnectionSecurityTest extends ClusterTestBase {
 
     @Test
     void certificateOfAnotherCaIsRefused() throws Exception {
-        SSLContext foreign = new TestCertificateAuthority("other CA").contextFor("b");
+        var foreign = new TestCertificateAuthority("other CA").contextsFor("b");
         cluster.configure((id, builder) -> {
             if (id.equals("b")) {
                 builder.tls(foreign, chain -> Optional.of(TestCertificateAuthority.memberOf(chain)));
@@ -158,7 +160,7 @@ final class ConnectionSecurityTest extends ClusterTestBase {
 
     @Test
     void memberCannotConnectUnderAnotherName() throws Exception {
-        SSLContext ofC = cluster.ca.contextFor("c");
+        var ofC = cluster.ca.contextsFor("c");
         cluster.configure((id, builder) -> {
             if (id.equals("b")) {
                 builder.tls(ofC, chain -> Optional.of(TestCertificateAuthority.memberOf(chain)));
@@ -220,7 +222,8 @@ final class ConnectionSecurityTest extends ClusterTestBase {
     @Test
     void deniedVoterReplicatesButCannotProposeAndIsDisconnectedOnceRemoved() throws Exception {
         Set<String> denied = ConcurrentHashMap.newKeySet();
-        cluster.configure((id, builder) -> builder.allowedMembers(name -> !denied.contains(name)));
+        cluster.configure((id, builder) ->
+                builder.memberAccess(name -> denied.contains(name) ? MemberAccess.DENIED : MemberAccess.ALLOWED));
         Member leader = cluster.formAndAppend();
         Member revoked = cluster.membersExcept(leader).get(0);
 
@@ -239,7 +242,7 @@ final class ConnectionSecurityTest extends ClusterTestBase {
     @Test
     void certificateThatNoLongerIdentifiesAMemberEndsItsOpenConnections() throws Exception {
         Set<String> revoked = ConcurrentHashMap.newKeySet();
-        SSLContext ofA = cluster.ca.contextFor("a");
+        var ofA = cluster.ca.contextsFor("a");
         cluster.configure((id, builder) -> {
             if (id.equals("a")) {
                 builder.tls(
@@ -263,5 +266,22 @@ final class ConnectionSecurityTest extends ClusterTestBase {
         assertEquals(-1, connect(cluster.address("a")).getInputStream().read());
 
         assertTrue(member.log().rejectedMessageCount() > 0);
+    }
+
+    @Test
+    void clientCannotResumeASessionToSkipTheCertificateCheck() throws Exception {
+
+        cluster.setNetworks(id -> new TcpNetwork(cluster.address(id), cluster.address(id), List::of));
+        cluster.start("a");
+        SSLContext client = cluster.ca.contextsFor("b").get();
+        InetSocketAddress address = cluster.address("a");
+
+        for (int connection = 0; connection < 3; connection++) {
+            var tls =
+                    (SSLSocket) client.getSocketFactory().createSocket(connect(address), "a", address.getPort(), true);
+            // The session ticket precedes the first byte.
+            assertTrue(tls.getInputStream().read() > 0);
+            assertEquals(connection + 1, cluster.ca.clientCertificateChecks());
+        }
     }
 }

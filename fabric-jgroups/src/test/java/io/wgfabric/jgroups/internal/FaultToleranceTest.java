@@ -23,11 +23,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.jgroups.protocols.raft.AppendEntriesRequest;
+import org.jgroups.protocols.raft.AppendEntriesResponse;
 import org.jgroups.protocols.raft.RAFT;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -269,5 +272,25 @@ final class FaultToleranceTest extends ClusterTestBase {
                         .allMatch(i -> heartbeats.get(i) - heartbeats.get(i - 1) > electionTimeout));
 
         assertEquals(2, follower.append("second"));
+    }
+
+    @Test
+    void leaderThatResignsBecauseOfASlowFollowerAllowsForItAfterward() throws Exception {
+        cluster.crash(third);
+        // Every acknowledgment now takes 1.5 election timeouts.
+        Executor late = CompletableFuture.delayedExecutor(600, TimeUnit.MILLISECONDS, Runnable::run);
+        cluster.setCarrier((delivery, receiver) -> {
+            boolean isResponse = delivery.header() instanceof AppendEntriesResponse;
+            (isResponse ? late : (Executor) Runnable::run).execute(() -> receiver.accept(delivery.message()));
+        });
+        long term = leader.log().status().term();
+        awaitUntil(() -> leader.log().status().term() > term);
+
+        for (int i = 0; i < 5; i++) {
+            leader.append("slow");
+        }
+
+        long elections = leader.log().status().term() - term;
+        assertTrue(elections <= 3, elections + " elections");
     }
 }

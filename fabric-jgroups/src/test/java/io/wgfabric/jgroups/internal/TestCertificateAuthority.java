@@ -1,5 +1,9 @@
 package io.wgfabric.jgroups.internal;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.math.BigInteger;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
@@ -13,9 +17,13 @@ import java.util.Date;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509TrustManager;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x509.BasicConstraints;
 import org.bouncycastle.asn1.x509.Extension;
@@ -30,7 +38,8 @@ final class TestCertificateAuthority {
     private final KeyPair keys = keyPair();
     private final X500Name name;
     private final X509Certificate certificate;
-    private final Map<String, SSLContext> contexts = new HashMap<>();
+    private final Map<String, KeyStore> keyStores = new HashMap<>();
+    private final AtomicInteger clientCertificateChecks = new AtomicInteger();
     private int serial = 1;
 
     TestCertificateAuthority(String name) throws Exception {
@@ -58,11 +67,13 @@ final class TestCertificateAuthority {
                 .getCertificate(builder.build(new JcaContentSignerBuilder("SHA256withECDSA").build(keys.getPrivate())));
     }
 
-    synchronized SSLContext contextFor(String id) throws Exception {
-        if (!contexts.containsKey(id)) {
-            contexts.put(id, context(keyStoreFor(id)));
+    /** Returns a source of new contexts, which all present the same certificate. */
+    synchronized Supplier<SSLContext> contextsFor(String id) throws Exception {
+        if (!keyStores.containsKey(id)) {
+            keyStores.put(id, keyStoreFor(id));
         }
-        return Objects.requireNonNull(contexts.get(id));
+        KeyStore store = Objects.requireNonNull(keyStores.get(id));
+        return () -> assertDoesNotThrow(() -> context(store));
     }
 
     /** Returns a context that trusts this CA and has no certificate of its own. */
@@ -88,13 +99,30 @@ final class TestCertificateAuthority {
         return keys;
     }
 
-    private static SSLContext context(KeyStore keys) throws Exception {
+    /** Returns how many client certificates the contexts of this CA have checked. */
+    int clientCertificateChecks() {
+        return clientCertificateChecks.get();
+    }
+
+    private SSLContext context(KeyStore keys) throws Exception {
         KeyManagerFactory keyManagers = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
         keyManagers.init(keys, PASSWORD);
         TrustManagerFactory trustManagers = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
         trustManagers.init(keys);
         SSLContext context = SSLContext.getInstance("TLSv1.3");
-        context.init(keyManagers.getKeyManagers(), trustManagers.getTrustManagers(), null);
+        TrustManager trust = trustManagers.getTrustManagers()[0];
+        var counting = (X509TrustManager) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {X509TrustManager.class}, (proxy, method, arguments) -> {
+                    if (method.getName().equals("checkClientTrusted")) {
+                        clientCertificateChecks.incrementAndGet();
+                    }
+                    try {
+                        return method.invoke(trust, arguments);
+                    } catch (InvocationTargetException e) {
+                        throw e.getCause();
+                    }
+                });
+        context.init(keyManagers.getKeyManagers(), new TrustManager[] {counting}, null);
         return context;
     }
 }

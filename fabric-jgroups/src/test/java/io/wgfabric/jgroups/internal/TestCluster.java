@@ -90,7 +90,7 @@ final class TestCluster extends InterceptedCluster {
         var log = new AtomicReference<JGroupsReplicatedLog>();
         JGroupsReplicatedLog.Builder builder = JGroupsReplicatedLog.builder(directory(id), NAME, id)
                 .network(new InterceptingNetwork(id, networks.apply(id), log))
-                .tls(ca.contextFor(id), chain -> Optional.of(TestCertificateAuthority.memberOf(chain)))
+                .tls(ca.contextsFor(id), chain -> Optional.of(TestCertificateAuthority.memberOf(chain)))
                 .electionTimeout(Duration.ofMillis(400));
         options.accept(id, builder);
         JGroupsReplicatedLog built = builder.build();

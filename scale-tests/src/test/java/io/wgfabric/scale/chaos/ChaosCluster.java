@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 
 /** The set of managers in a chaos test. Supports adding and removing managers. Thread-safe. */
 final class ChaosCluster {
@@ -19,14 +20,22 @@ final class ChaosCluster {
     final LinkFaultInjector linkFaults = new LinkFaultInjector();
     private final List<NodeDriver> members = new CopyOnWriteArrayList<>();
 
+    private volatile Consumer<NodeDriver> onJoined = host -> {};
+
     ChaosCluster(ClusterDriver fabric) {
         this.fabric = fabric;
+    }
+
+    /** Sets what happens to each new manager once it is ready, before anything else can affect it. */
+    void onJoined(Consumer<NodeDriver> listener) {
+        onJoined = listener;
     }
 
     void bootstrap(int managers) {
         NodeDriver first = spareHosts().get(0);
         first.launch(null, "--pool", POOL, "--pool6", "none");
         first.awaitReady();
+        onJoined.accept(first);
         members.add(first);
         spareHosts().subList(0, managers - 1).forEach(this::join);
     }
@@ -36,7 +45,18 @@ final class ChaosCluster {
         host.launch(JoinToken.of(
                 fabric.restClient().sendWithRetry("POST", "/v1/tokens", Map.of("role", "mgmt", "uses", 1))));
         host.awaitReady();
+        onJoined.accept(host);
         members.add(host);
+    }
+
+    /** Keeps the clients away from a manager. */
+    void withdraw(NodeDriver host) {
+        members.remove(host);
+    }
+
+    /** Returns once a majority has stored a new entry, and with it all earlier ones. */
+    void commitWrite() {
+        fabric.restClient().sendWithRetry("POST", "/v1/tokens", Map.of("role", "peer"));
     }
 
     /** Removes a manager from the cluster, whether or not it is running. */

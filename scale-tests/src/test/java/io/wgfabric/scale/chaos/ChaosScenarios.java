@@ -54,6 +54,7 @@ final class ChaosScenarios {
             if (shiftsClocks) {
                 hosts.forEach(host -> ClockSkewInjector.install(host.host()));
             }
+            hosts.forEach(host -> DiskFaultInjector.createDisk(host.host(), MembershipFaultInjector.DISK_MEBIBYTES));
             harness.start(managers, hosts, 2, faults::describeActiveFaults);
             harness.outages.reset();
             faults.start(harness.outages);

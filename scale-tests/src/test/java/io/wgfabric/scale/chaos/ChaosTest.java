@@ -13,7 +13,7 @@ import org.junit.jupiter.api.TestMethodOrder;
  * {@code fabric lab}.
  *
  * <ul>
- *   <li>{@code -Dchaos.managers=3}: number of managers under random faults; the stage {@code soak} has five
+ *   <li>{@code -Dchaos.managers=3}: number of managers under random faults; the stage {@code soak} also has five
  *   <li>{@code -Dchaos.seconds=60}: duration of the random faults
  *   <li>{@code -Dchaos.rounds=8}: number of times that all managers are killed at once
  *   <li>{@code -Dchaos.rare=true}: also change manager addresses and make clocks jump by days or decades

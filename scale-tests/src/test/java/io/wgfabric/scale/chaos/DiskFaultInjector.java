@@ -1,15 +1,19 @@
 package io.wgfabric.scale.chaos;
 
+import io.wgfabric.simulation.TestClusterException;
 import io.wgfabric.simulation.internal.machine.Await;
 import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.internal.machine.TestFileUtils;
 import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Injects disk faults into managers. Each manager gets a small ext4 disk on a loop device. Tests can fill the disk, or
- * make it fail and become read-only. Each disk is mounted only in its manager's mount namespace, so no other process
+ * Injects disk faults into managers. Each manager gets a small ext4 disk on a loop device. Tests can fill the
+ * disk, freeze it, roll it back, or make it fail and become read-only. Each disk is mounted only in its manager's mount namespace, so no other process
  * keeps a failed disk busy. Requires root and e2fsprogs.
  */
 public final class DiskFaultInjector {
@@ -32,8 +36,61 @@ public final class DiskFaultInjector {
      * Creates an empty 24 MiB disk with no blocks reserved for root. Call this before starting the process under test.
      */
     public static void createDisk(NamespaceTestHost host) {
-        host.sh("truncate -s 24M $1; mkfs.ext4 -q -m 0 $1", image(host));
-        setWritable(host, true);
+        createDisk(host, 24);
+    }
+
+    /** Like {@link #createDisk(NamespaceTestHost)}. The host's current wrapper command stays in effect. */
+    public static void createDisk(NamespaceTestHost host, int mebibytes) {
+        host.sh("truncate -s ${2}M $1", image(host), mebibytes);
+        format(host);
+        host.setWrapper(ExternalCommandRunner.args(mountCommand(host, true), host.wrapper()));
+    }
+
+    /** Erases the disk of a host whose processes are stopped. */
+    static void format(NamespaceTestHost host) {
+        awaitDetached(host);
+        host.sh("mkfs.ext4 -q -F -m 0 $1", image(host));
+    }
+
+    /**
+     * Runs an action while every write to the disk of a running process blocks. No signal ends a process that is
+     * blocked like that, so a helper thaws the disk whenever its input closes, even if this JVM is killed.
+     */
+    static void whileFrozen(NamespaceTestHost host, Runnable action) {
+        String script = "exec 3<\"$0\"; fsfreeze -f /dev/fd/3 || exit; echo frozen; cat; fsfreeze -u /dev/fd/3";
+        try {
+            Process holder = new ProcessBuilder(
+                            "setsid",
+                            "sh",
+                            "-c",
+                            script,
+                            host.hostPath(host.disk()).toString())
+                    .redirectErrorStream(true)
+                    .start();
+            String reply = holder.inputReader(StandardCharsets.UTF_8).readLine();
+            if (!"frozen".equals(reply)) {
+                throw new TestClusterException("cannot freeze the disk of " + host + ": " + reply);
+            }
+            try {
+                action.run();
+            } finally {
+                holder.getOutputStream().close();
+                holder.onExit().join();
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Copies the disk of a running process, as a hypervisor does. The copy replaces the previous one. */
+    static void takeSnapshot(NamespaceTestHost host) {
+        whileFrozen(host, () -> host.sh("cp --sparse=always $1 $1.snapshot", image(host)));
+    }
+
+    /** Puts the disk of a host whose processes are stopped back to its snapshot. */
+    static void rollBack(NamespaceTestHost host) {
+        awaitDetached(host);
+        host.sh("cp --sparse=always $1.snapshot $1", image(host));
     }
 
     /** Sets whether a host's disk is writable. Takes effect when the host's process next starts. */

@@ -60,6 +60,18 @@ final class FaultInjector {
             octets[2] = Integer.toString((Integer.parseInt(octets[2]) + 1) % 4);
             cluster.fabric.network().changeAddress(node.host(), Address.parse(String.join(".", octets)));
         }
+        restartAtNewAddresses(victims);
+    }
+
+    /** Restarts two managers, each at the address of the other. */
+    void swapAddresses(Set<NodeDriver> victims) {
+        victims.forEach(NodeDriver::kill);
+        List<NodeDriver> pair = List.copyOf(victims);
+        cluster.fabric.network().swapAddresses(pair.get(0).host(), pair.get(1).host());
+        restartAtNewAddresses(victims);
+    }
+
+    private void restartAtNewAddresses(Set<NodeDriver> victims) {
         for (NodeDriver node : victims) {
             Stream<String> managerOptions =
                     victims.stream().filter(other -> other != node).map(other -> "--manager=" + other.apiAddress());
@@ -74,6 +86,13 @@ final class FaultInjector {
         // Keep half of the pauses short, because a pause close to the election timeout is the harder case.
         sleep(random.nextBoolean() ? 200 + random.nextInt(800) : 1_000 + random.nextInt(9_000));
         victims.forEach(NodeDriver::unpause);
+    }
+
+    /** Blocks all disk writes. Half of these faults end around the time at which a manager notices them. */
+    void hangDisk(NodeDriver victim, Random random) {
+        int millis = random.nextBoolean() ? 2_000 + random.nextInt(3_000) : longFaultMillis(random);
+        DiskFaultInjector.whileFrozen(victim.host(), () -> sleep(millis));
+        cluster.awaitServing(victim);
     }
 
     /** Temporarily drops all network traffic of the given hosts. This includes client traffic. */

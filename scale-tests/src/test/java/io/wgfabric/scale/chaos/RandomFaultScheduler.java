@@ -8,7 +8,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -45,10 +45,15 @@ final class RandomFaultScheduler {
         BLOCK_LINK_LONG(true, false),
         SLOW(false, false),
         CLOCK(false, false),
+        HANG_DISK(true, false),
+        HANG_DISK_LEADER(true, false),
+        SWAP_ADDRESSES(true, true),
         CHANGE_ADDRESS(true, false),
         CHANGE_ALL_ADDRESSES(true, true),
         EMPTY_DISK(true, false),
+        OLD_DISK(true, false),
         REPLACE(true, false),
+        REPLACE_AND_KILL(true, true),
         RESIZE(false, false),
         KILL_MAJORITY(true, true),
         PAUSE_MAJORITY(true, true),
@@ -65,7 +70,7 @@ final class RandomFaultScheduler {
         }
 
         boolean changesMembership() {
-            return this == EMPTY_DISK || this == REPLACE || this == RESIZE;
+            return this == EMPTY_DISK || this == OLD_DISK || this == REPLACE || this == RESIZE;
         }
 
         String label() {
@@ -80,6 +85,7 @@ final class RandomFaultScheduler {
     private final Random random;
     private final Path logFile;
     private final FaultInjector injector;
+    private final MembershipFaultInjector membership;
     private final List<ActiveFault> activeFaults = new CopyOnWriteArrayList<>();
     private final List<Thread> faultThreads = new CopyOnWriteArrayList<>();
     private final Semaphore membershipPermit = new Semaphore(1);
@@ -94,6 +100,7 @@ final class RandomFaultScheduler {
         random = new Random(seed);
         logFile = cluster.fabric.logDirectory().resolve("nemesis.log");
         injector = new FaultInjector(cluster, runDuration);
+        membership = new MembershipFaultInjector(cluster, recorder);
         thread.setDaemon(true);
     }
 
@@ -134,8 +141,8 @@ final class RandomFaultScheduler {
     }
 
     private void run() {
-        // Start with an isolation fault, so that even the shortest run has one.
-        List<FaultType> pending = new ArrayList<>(List.of(FaultType.ISOLATE));
+        // Even the shortest run has an isolation. The old disk comes before the first manager can be replaced.
+        List<FaultType> pending = new ArrayList<>(List.of(FaultType.ISOLATE, FaultType.OLD_DISK));
         while (!stopped) {
             if (pending.isEmpty()) {
                 pending.addAll(List.of(FaultType.values()));
@@ -201,10 +208,12 @@ final class RandomFaultScheduler {
             }
             List<NodeDriver> shuffled = new ArrayList<>(members);
             Collections.shuffle(shuffled, random);
-            int count = type == FaultType.CHANGE_ALL_ADDRESSES
-                    ? members.size()
-                    : minority + 1 + random.nextInt(members.size() - minority);
-            return new HashSet<>(shuffled.subList(0, count));
+            int count = switch (type) {
+                case CHANGE_ALL_ADDRESSES -> members.size();
+                case SWAP_ADDRESSES, REPLACE_AND_KILL -> 2;
+                default -> minority + 1 + random.nextInt(members.size() - minority);
+            };
+            return new LinkedHashSet<>(shuffled.subList(0, count));
         }
         if (affected.size() >= minority) {
             return Set.of();
@@ -212,6 +221,9 @@ final class RandomFaultScheduler {
         boolean targetsLeader = type.label().endsWith("-leader");
         List<NodeDriver> candidates =
                 targetsLeader ? cluster.leader().map(List::of).orElse(List.of()) : members;
+        if (type == FaultType.OLD_DISK) {
+            candidates = membership.founder().map(List::of).orElse(members);
+        }
         List<NodeDriver> unaffected =
                 candidates.stream().filter(host -> !affected.contains(host)).toList();
         return unaffected.isEmpty() || type == FaultType.RESIZE
@@ -221,6 +233,7 @@ final class RandomFaultScheduler {
 
     private void runFault(ActiveFault fault, List<NodeDriver> members, Random faultRandom) {
         log("Injecting " + fault.type().label() + " on " + fault.victims());
+        List<NodeDriver> victims = List.copyOf(fault.victims());
         try {
             switch (fault.type()) {
                 case KILL, KILL_LEADER, KILL_MAJORITY -> injector.kill(fault.victims(), faultRandom);
@@ -235,8 +248,12 @@ final class RandomFaultScheduler {
                 case SLOW -> injector.degradeNetwork(fault.victims(), faultRandom);
                 case CLOCK -> injector.skewClocks(fault.victims(), faultRandom);
                 case CHANGE_ADDRESS, CHANGE_ALL_ADDRESSES -> injector.changeAddresses(fault.victims());
-                case EMPTY_DISK -> wipeDisks(fault.victims());
-                case REPLACE -> replace(fault.victims());
+                case SWAP_ADDRESSES -> injector.swapAddresses(fault.victims());
+                case HANG_DISK, HANG_DISK_LEADER -> injector.hangDisk(victims.get(0), faultRandom);
+                case EMPTY_DISK -> membership.loseDisk(victims.get(0));
+                case OLD_DISK -> membership.returnWithOldDisk(victims.get(0));
+                case REPLACE -> membership.replace(victims.get(0));
+                case REPLACE_AND_KILL -> membership.replaceAndKill(victims.get(0), victims.get(1));
                 case RESIZE -> resize();
             }
         } catch (TestClusterException e) {
@@ -251,39 +268,6 @@ final class RandomFaultScheduler {
             updateQuorumHealth();
             log("Finished " + fault.type().label() + " on " + fault.victims());
         }
-    }
-
-    /** Simulates disk loss on the given managers. Each must then refuse to start, and rejoins as a new member. */
-    private void wipeDisks(Set<NodeDriver> victims) {
-        for (NodeDriver host : victims) {
-            host.kill();
-            TestFileUtils.deleteRecursively(host.host().dataDirectory());
-            host.relaunch();
-            if (host.machine().awaitExit() == 0) {
-                recorder.recordViolation(host
-                        + " should refuse to start after its data directory was deleted, but exited with status 0");
-            }
-            cluster.remove(host);
-            host.wipe();
-            cluster.join(host);
-        }
-    }
-
-    private void replace(Set<NodeDriver> victims) {
-        for (NodeDriver host : victims) {
-            decommission(host);
-            cluster.join(cluster.spareHosts().get(0));
-        }
-    }
-
-    private void decommission(NodeDriver host) {
-        cluster.remove(host);
-        int status = host.machine().awaitExit();
-        if (status != 1) {
-            recorder.recordViolation("removed manager " + host + " exited with status " + status + " instead of 1; see "
-                    + host.local().logFile());
-        }
-        host.wipe();
     }
 
     private void resize() {
@@ -315,7 +299,7 @@ final class RandomFaultScheduler {
             activeFaults.add(removal);
         }
         try {
-            removal.victims().forEach(this::decommission);
+            removal.victims().forEach(membership::decommission);
         } finally {
             activeFaults.remove(removal);
             updateQuorumHealth();

@@ -39,6 +39,7 @@ final class CommandOutputMatcher {
         rules.put(Pattern.compile("\\b[0-9.]+[KMG]?/[0-9.]+[KMG]?\\b(?!/)"), "TRAFFIC");
         rules.put(Pattern.compile("\\b([0-9]+(\\.[0-9]+)?(ms|[smhdBKMG]|[KMG]i?B| bytes| MiB| s)\\b ?)+"), "QUANTITY ");
         rules.put(Pattern.compile("(?i)\\b(revision|number) +[0-9]+"), "$1 N");
+        rules.put(Pattern.compile("^Log position: [0-9.]+"), "Log position: N");
         // A ping with a deadline sends packets until one is answered.
         rules.put(Pattern.compile("^[0-9]+ packets transmitted, [1-9][0-9]* received, .*"), "PING ANSWERED");
         // The link points to whichever manager handled the request.

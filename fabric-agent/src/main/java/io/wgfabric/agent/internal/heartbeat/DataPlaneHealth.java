@@ -12,8 +12,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether this node can pass traffic. It cannot if WireGuard keeps failing, if the agent cannot share its
- * ports, or if it reaches no relay and no peer. Unreachable peers alone never count, because the fault may be theirs.
+ * Decides whether this node can pass traffic. It cannot if WireGuard keeps failing, if a reconcile pass
+ * hangs, if the agent cannot share its ports, or if it reaches no relay and no peer. Unreachable peers alone never count, because the fault may be theirs.
  * Thread-safe.
  */
 public final class DataPlaneHealth {
@@ -23,12 +23,17 @@ public final class DataPlaneHealth {
     /** Exceeds the 90 s for which WireGuard repeats an unanswered handshake. */
     static final Duration RETEST_DELAY = Duration.ofMinutes(3);
 
+    /** How long a reconcile pass may take. Its thread cannot report that it is blocked, so the readers check this. */
+    static final Duration MAX_PASS_DURATION = Duration.ofMinutes(1);
+
+    static final String STALLED = "the agent has stalled while it was applying its configuration";
     static final String ISOLATED = "no relay and no peer is reachable";
 
     private final InstantSource clock;
     private final Executor executor;
     private final BooleanSupplier reachesPeer;
 
+    private @Nullable Instant passStart;
     private @Nullable Instant backendFailingSince;
     private @Nullable String backendFailure;
     private @Nullable String portSharingFailure;
@@ -45,6 +50,10 @@ public final class DataPlaneHealth {
         this.clock = clock;
         this.executor = executor;
         this.reachesPeer = reachesPeer;
+    }
+
+    public synchronized void setReconciling(boolean isReconciling) {
+        passStart = isReconciling ? clock.instant() : null;
     }
 
     public synchronized void onBackendSuccess() {
@@ -111,6 +120,9 @@ public final class DataPlaneHealth {
 
     /** Returns why this node cannot pass traffic, or null if it can. */
     public synchronized @Nullable String failure() {
+        if (passStart != null && clock.instant().isAfter(passStart.plus(MAX_PASS_DURATION))) {
+            return STALLED;
+        }
         String local = backendFailure == null ? portSharingFailure : backendFailure;
         return local == null && isIsolated ? ISOLATED : local;
     }

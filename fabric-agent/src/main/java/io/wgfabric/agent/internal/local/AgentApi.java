@@ -80,6 +80,9 @@ public final class AgentApi {
                     .orTimeout(RELOAD_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                     .join();
         } catch (CompletionException e) {
+            if (e.getCause() instanceof IOException failure) {
+                throw failure;
+            }
             throw new IOException("the agent has not finished a reconcile pass; check its log", e);
         }
     }

@@ -41,6 +41,7 @@ public final class NetmapReceiver implements AutoCloseable {
     private volatile @Nullable String removalReason;
     private volatile @Nullable Exclusion exclusion;
     private volatile boolean awaitingApproval;
+    private volatile boolean replaceable;
     private volatile Runnable relayRefreshListener = () -> {};
     private volatile Runnable onStream = () -> {};
     private volatile Consumer<ProbeInstruction> probeListener = instruction -> {};
@@ -125,6 +126,11 @@ public final class NetmapReceiver implements AutoCloseable {
     /** Returns the timing that the managers expect of this node. */
     public Timing timing() {
         return watch.timing();
+    }
+
+    /** Makes this node count as removed if a cluster of a later epoch has no record of it. */
+    public void setReplaceable() {
+        replaceable = true;
     }
 
     public void onStream(Runnable listener) {
@@ -239,6 +245,13 @@ public final class NetmapReceiver implements AutoCloseable {
 
         @Override
         public void onRejected(String slug, String message, StateVersion asOf) {
+            if (slug.equals(ApiProblemType.NODE_UNRECOGNIZED.slug())) {
+                if (replaceable && asOf.epoch() > netmapStore.latestVersion().epoch()) {
+                    removalReason = NetmapStreamClient.LOST_IN_RESTORE;
+                    onChange.run();
+                }
+                return;
+            }
             if (asOf.isBefore(netmapStore.latestVersion())) {
                 LOGGER.log(
                         Level.INFO, "Ignoring an error from a manager whose cluster state is outdated: {0}", message);

@@ -116,6 +116,8 @@ public final class ReconcileLoop {
     /** Why the last pass did not leave a configured tunnel; null if it did. */
     private volatile @Nullable String passFailure = "the tunnel has not been configured yet";
 
+    private @Nullable Exception lastException;
+
     /** Whether the last full pass, which alone updates the tunnel reports, found all paths idle. */
     private boolean reportedIdle;
     /** Whether the {@linkplain PathReport#impaired impaired} connections have changed since that pass. */
@@ -185,7 +187,7 @@ public final class ReconcileLoop {
         scheduler.wake();
     }
 
-    /** Like {@link #requestFullPass}, but the result completes once the pass has run. */
+    /** Like {@link #requestFullPass}, but the result completes once the pass has run, and fails if it did. */
     public CompletableFuture<@Nullable Void> nextFullPass() {
         scope.requestFullPass();
         CompletableFuture<@Nullable Void> pass = nextPass.copy();
@@ -216,9 +218,16 @@ public final class ReconcileLoop {
         scheduler.startPass();
         CompletableFuture<@Nullable Void> pass = nextPass;
         nextPass = new CompletableFuture<>();
+        reporter.health().setReconciling(true);
+        lastException = null;
         Duration delay = reconcile();
         flows.poll();
-        pass.complete(null);
+        reporter.health().setReconciling(false);
+        if (lastException == null) {
+            pass.complete(null);
+        } else {
+            pass.completeExceptionally(new IOException(passFailure, lastException));
+        }
         healthFile.ifPresent(file -> file.update(trafficProblem(), clock.instant()));
         Member self = receiver.self();
         boolean isGateway = self != null && self.isGateway();
@@ -252,6 +261,7 @@ public final class ReconcileLoop {
             return delay;
         } catch (IOException | RuntimeException e) {
             // This is the only thread that reconciles the tunnels, so it must survive a failed pass.
+            lastException = e;
             reportFailure(e);
             scope.requestFullPass();
             if (netmap != null && self != null) {

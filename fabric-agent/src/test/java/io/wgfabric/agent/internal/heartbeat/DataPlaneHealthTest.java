@@ -74,4 +74,15 @@ class DataPlaneHealthTest {
         assertNull(health.failure());
         assertEquals(0, pings);
     }
+
+    @Test
+    void reportsAPassThatHangsUntilItEnds() {
+        health.setReconciling(true);
+        now = now.plus(DataPlaneHealth.MAX_PASS_DURATION);
+        assertNull(health.failure());
+        now = now.plusSeconds(1);
+        assertEquals(DataPlaneHealth.STALLED, health.failure());
+        health.setReconciling(false);
+        assertNull(health.failure());
+    }
 }

@@ -108,7 +108,7 @@ class FeatureLevelUpgradeTest extends ClusterTestBase {
     }
 
     @Test
-    void dataOfUnreleasedBuildFailsStartupAndStaysUnchanged() throws Exception {
+    void missingFormatFileFailsStartupAndStaysUnchanged() throws Exception {
         cluster.init("m1").close();
         Path data = cluster.dataDirectory("m1");
         Path marker = NodeDataFileName.FORMAT.in(DataDirectory.nodeDirectory(data));
@@ -118,7 +118,7 @@ class FeatureLevelUpgradeTest extends ClusterTestBase {
 
         assertExitCode(1, result);
         assertEquals(1, result.err().strip().lines().count(), result.err());
-        assertTrue(result.err().contains("written by an unreleased build"), result.err());
+        assertTrue(result.err().contains("format.json is missing"), result.err());
         Files.move(aside, marker);
         assertEquals(1, view(cluster.run("m1")).nodes().size());
     }

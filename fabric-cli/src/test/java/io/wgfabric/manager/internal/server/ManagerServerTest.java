@@ -119,21 +119,8 @@ class ManagerServerTest extends ClusterTestBase {
         String token = TestCluster.issueToken(first, NodeRole.MGMT, 2);
         cluster.join("m2", token);
         AtomicBoolean partitioned = new AtomicBoolean();
-        ReplicatedLogFactory partitionable = config -> ReplicatedLogFactory.overTcp(new ReplicatedLogFactory.LogConfig(
-                config.cluster(),
-                config.epoch(),
-                config.self(),
-                config.bind(),
-                config.advertised(),
-                config.directory(),
-                config.managers(),
-                config.tls(),
-                chain -> partitioned.get()
-                        ? Optional.empty()
-                        : config.identities().apply(chain),
-                config.memberFilter(),
-                config.sourceFilter()));
-        ManagerServer third = cluster.join("m3", token, TestCluster.environment(partitionable));
+
+        ManagerServer third = cluster.join("m3", token, partitionableEnvironment(partitioned));
         partitioned.set(true);
         await().until(() -> third.fabric().log().status().connected().size() == 1);
 
@@ -165,9 +152,52 @@ class ManagerServerTest extends ClusterTestBase {
 
             assertTrue(
                     stopResult.get(30, TimeUnit.SECONDS),
-                    "the removed manager should stop before the one-minute demotion timeout");
+                    "the removed manager should stop once it is no longer needed");
             assertEquals(1, view(second).nodes().size(), "the removed manager should have applied its own removal");
         }
+    }
+
+    @Test
+    void removedManagerThatStillVotesReturnsToCompleteItsRemoval() throws Exception {
+        AtomicBoolean partitioned = new AtomicBoolean();
+        ManagerServer first = cluster.init("m1", partitionableEnvironment(partitioned));
+        ManagerServer second = cluster.joinManager("m2", first);
+        var unused = first.fabric()
+                .onTransition(transition -> partitioned.compareAndSet(
+                        false, transition.after().managers().size() == 1));
+
+        ControlPlaneClient client = cluster.operatorClient("m1").forManagers(api(first));
+        String path = "/v1/nodes/" + second.self().id();
+        assertFailure(
+                ControlPlaneException.class, "still has its vote", () -> client.call("DELETE", path, null, Void.class));
+        second.close();
+        partitioned.set(false);
+
+        try {
+            assertTrue(cluster.run("m2").awaitStop());
+        } catch (IOException e) {
+            // It never serves if it has applied its removal by then.
+            assertTrue(String.valueOf(e.getMessage()).contains("this manager was removed"), e.toString());
+        }
+        cluster.joinPeer("p1", first);
+        assertEquals(1, first.fabric().log().status().voters().size());
+    }
+
+    private static ManagerDependencies partitionableEnvironment(AtomicBoolean partitioned) {
+        return TestCluster.environment(config -> ReplicatedLogFactory.overTcp(new ReplicatedLogFactory.LogConfig(
+                config.cluster(),
+                config.epoch(),
+                config.self(),
+                config.bind(),
+                config.advertised(),
+                config.directory(),
+                config.managers(),
+                config.tls(),
+                chain -> partitioned.get()
+                        ? Optional.empty()
+                        : config.identities().apply(chain),
+                config.memberAccess(),
+                config.sourceFilter())));
     }
 
     private static ManagerDependencies faultInjectingEnvironment(List<FaultInjectingLog> logs) {

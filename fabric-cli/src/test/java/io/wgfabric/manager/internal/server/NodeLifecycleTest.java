@@ -6,10 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.cli.CapturedCliResult;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import io.wgfabric.protocol.internal.codec.Json;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -127,5 +132,21 @@ class NodeLifecycleTest extends ClusterTestBase {
         Exception error = assertThrows(IllegalArgumentException.class, () -> cluster.init("localhost"));
 
         assertTrue(String.valueOf(error.getMessage()).contains("localhost is reserved"));
+    }
+
+    @Test
+    void resumedJoinKeepsItsKeysWhileNoManagerIsReachable() throws Exception {
+        ManagerServer manager = cluster.init("stopped");
+        String token = TestCluster.issueToken(manager, NodeRole.PEER, 1);
+        manager.close();
+        var store = new LocalNodeStore(cluster.dataDirectory("p1"));
+        // The cluster may have admitted this attempt, whose response was lost.
+        var unused = store.beginJoin(
+                Bytes.sha256(token.getBytes(StandardCharsets.UTF_8)).hex());
+        NodePublicKeys keys = store.publicKeys();
+
+        assertThrows(ControlPlaneException.class, () -> TestCluster.joinAsPeer(store, "p1", token));
+
+        assertEquals(keys, store.publicKeys());
     }
 }

@@ -28,4 +28,25 @@ public record RaftMemberStatus(
     public boolean isLeader() {
         return role == RaftRole.LEADER;
     }
+
+    /** Returns whether the connected voters are a majority of all voters. */
+    public boolean reachesMajority() {
+        return voters.stream().filter(connected::contains).count() > voters.size() / 2;
+    }
+
+    /** Returns whether the connected voters would be a majority if the given voter were removed. */
+    public boolean reachesMajorityAfterRemoving(String voter) {
+        return connectedVotersExcept(voter) > (voters.size() - 1) / 2;
+    }
+
+    /** Returns whether the connected voters would be a majority if the given voter stopped, but kept its vote. */
+    public boolean reachesMajorityWithout(String voter) {
+        return connectedVotersExcept(voter) > voters.size() / 2;
+    }
+
+    public long connectedVotersExcept(String voter) {
+        return voters.stream()
+                .filter(other -> !other.equals(voter) && connected.contains(other))
+                .count();
+    }
 }

@@ -9,6 +9,8 @@ public enum RaftRole implements TextEnum {
     CANDIDATE,
     /** A member that receives the log but does not vote. */
     LEARNER,
+    /** A member that makes no progress, usually because its disk hangs. It is disconnected until it continues. */
+    STALLED,
     /** A member that was stopped by an error or a shutdown. */
     HALTED
 }

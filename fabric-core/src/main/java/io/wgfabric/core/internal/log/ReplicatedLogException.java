@@ -19,14 +19,17 @@ public final class ReplicatedLogException extends UnavailableException {
     }
 
     private final boolean noQuorum;
+    private final boolean majorityUnreachable;
 
-    private ReplicatedLogException(Outcome outcome, String message, @Nullable Throwable cause, boolean noQuorum) {
+    private ReplicatedLogException(
+            Outcome outcome, String message, @Nullable Throwable cause, boolean noQuorum, boolean majorityUnreachable) {
         super(message, outcome == Outcome.UNKNOWN, cause);
         this.noQuorum = noQuorum;
+        this.majorityUnreachable = majorityUnreachable;
     }
 
     public ReplicatedLogException(Outcome outcome, String message, @Nullable Throwable cause) {
-        this(outcome, message, cause, false);
+        this(outcome, message, cause, false, false);
     }
 
     public ReplicatedLogException(Outcome outcome, String message) {
@@ -35,7 +38,12 @@ public final class ReplicatedLogException extends UnavailableException {
 
     /** Creates the exception for a command that was not applied because there is no Raft quorum. */
     public static ReplicatedLogException noQuorum(String message) {
-        return new ReplicatedLogException(Outcome.NOT_APPLIED, message, null, true);
+        return new ReplicatedLogException(Outcome.NOT_APPLIED, message, null, true, false);
+    }
+
+    /** Like {@link #noQuorum}, if the reason is that this member has no connection to a majority of the voters. */
+    public static ReplicatedLogException majorityUnreachable(String message) {
+        return new ReplicatedLogException(Outcome.NOT_APPLIED, message, null, true, true);
     }
 
     public Outcome outcome() {
@@ -45,5 +53,10 @@ public final class ReplicatedLogException extends UnavailableException {
     /** Returns whether the command was rejected for lack of a quorum. If so, an immediate retry is pointless. */
     public boolean isNoQuorum() {
         return noQuorum;
+    }
+
+    /** Returns whether a majority of the voters may be lost. If not, a disaster recovery would only do harm. */
+    public boolean isMajorityUnreachable() {
+        return majorityUnreachable;
     }
 }

@@ -4,7 +4,6 @@ import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.core.internal.command.Fabric;
-import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.protocol.internal.Timing;
@@ -33,7 +32,7 @@ public final class LeaderControlLoop {
 
     private final Fabric fabric;
     private final ReplicatedLog log;
-    private final RaftVoterController voters;
+
     private final FeatureLevelUpgradeController featureLevel;
     private final SigningKeyController signingKeys;
     private final NodeKeyRotationController keyRotations;
@@ -54,7 +53,7 @@ public final class LeaderControlLoop {
         this.log = log;
         this.presence = presence;
         CommandSubmitter submitter = new CommandSubmitter(fabric, clock);
-        this.voters = new RaftVoterController(log);
+
         this.featureLevel = new FeatureLevelUpgradeController(submitter);
         this.signingKeys = new SigningKeyController(submitter, clock);
         this.keyRotations = new NodeKeyRotationController(submitter, presence);
@@ -81,15 +80,14 @@ public final class LeaderControlLoop {
 
     /** Runs each controller once if this manager is the Raft leader. Never blocks on the network. */
     public void tick() {
-        RaftMemberStatus status = log.status();
-        if (!status.isLeader()) {
+        if (!log.status().isLeader()) {
             keyRotations.reset();
             expiry.reset();
             return;
         }
         expiry.beginPass();
         FabricStateView view = fabric.view();
-        voters.reconcile(view, status);
+
         featureLevel.reconcile(view);
         signingKeys.reconcile(view);
         failover.reconcile(view);

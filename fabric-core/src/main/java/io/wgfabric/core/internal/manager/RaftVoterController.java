@@ -3,6 +3,7 @@ package io.wgfabric.core.internal.manager;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.core.internal.command.Fabric;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import java.lang.System.Logger;
@@ -12,55 +13,71 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Reconciles the Raft voters with the active managers. */
-final class RaftVoterController {
+/**
+ * Reconciles the Raft voters with the active managers. It runs on every manager that serves, because the leader may be a
+ * removed manager that does not. Each manager requests its own vote, so one that never finishes starting cannot cost the
+ * others their quorum. Thread-safe.
+ */
+public final class RaftVoterController {
     /** The timeout for a Raft membership change. It allows time for a learner to catch up. */
     private static final Duration VOTER_CHANGE_TIMEOUT = Duration.ofSeconds(30);
 
     private static final Logger LOGGER = System.getLogger(RaftVoterController.class.getName());
 
+    private final Fabric fabric;
     private final ReplicatedLog log;
     private CompletionStage<?> pending = CompletableFuture.completedFuture(null);
+    private boolean wantsVote;
 
-    RaftVoterController(ReplicatedLog log) {
+    public RaftVoterController(Fabric fabric, ReplicatedLog log) {
+        this.fabric = fabric;
         this.log = log;
     }
 
-    /** Adds or removes one voter at a time, as Raft requires. */
-    void reconcile(FabricStateView view, RaftMemberStatus status) {
-        if (!pending.toCompletableFuture().isDone()) {
+    /** Makes this manager a voter from now on, whenever it is active. */
+    public synchronized void enablePromotion() {
+        wantsVote = true;
+        tick();
+    }
+
+    /** Requests one change at a time, as Raft requires. Never blocks. */
+    public synchronized void tick() {
+        RaftMemberStatus status = log.status();
+        if (!pending.toCompletableFuture().isDone() || status.leader() == null) {
             return;
         }
-        Optional<String> joining = view.managers().stream()
-                .filter(Node::isActive)
-                .map(node -> node.id().text())
-                .filter(id ->
-                        !status.voters().contains(id) && status.connected().contains(id))
-                .findFirst();
+        FabricStateView view = fabric.view();
+        String self = status.self();
         Optional<String> leaving = status.voters().stream()
-                .filter(id -> NodeId.isValid(id) && mustLeave(view, status, new NodeId(id)))
+                .filter(voter -> mustLeave(view, status, voter))
                 .findFirst();
-        // Remove before adding, so that a learner that never catches up cannot keep a dead manager in the voter set.
-        if (leaving.isPresent()) {
-            pending = logVoterChange("remove", leaving.get(), log.removeVoter(leaving.get(), VOTER_CHANGE_TIMEOUT));
-        } else if (joining.isPresent()) {
-            pending = logVoterChange("add", joining.get(), log.addVoter(joining.get(), VOTER_CHANGE_TIMEOUT));
+        if (leaving.isPresent() && status.voters().size() > 1) {
+            // The leader drops the requests of a manager that is not active.
+            if (status.isLeader() || isActive(view, self)) {
+                pending = logVoterChange("remove", leaving.get(), log.removeVoter(leaving.get(), VOTER_CHANGE_TIMEOUT));
+            }
+        } else if (wantsVote && !status.voters().contains(self) && isActive(view, self)) {
+            pending = logVoterChange("add", self, log.addVoter(self, VOTER_CHANGE_TIMEOUT));
         }
     }
 
+    private static boolean isActive(FabricStateView view, String member) {
+        return NodeId.isValid(member)
+                && view.node(new NodeId(member)).filter(Node::isActive).isPresent();
+    }
+
     /**
-     * Returns whether a voter must be removed. A quarantined manager regains its vote on release, so it is removed only
-     * if the remaining voters have a quorum.
+     * Returns whether a member has a vote that it is about to lose. A quarantined manager regains its vote on release,
+     * so it loses it only if the remaining voters have a quorum.
      */
-    private static boolean mustLeave(FabricStateView view, RaftMemberStatus status, NodeId id) {
-        Optional<Node> node = view.node(id);
-        if (node.isEmpty()) {
-            return !view.nodes().isEmpty();
+    public static boolean mustLeave(FabricStateView view, RaftMemberStatus status, String member) {
+        if (!NodeId.isValid(member) || !status.voters().contains(member)) {
+            return false;
         }
-        long connectedVoters = status.voters().stream()
-                .filter(voter -> !voter.equals(id.text()) && status.connected().contains(voter))
-                .count();
-        return !node.get().isActive() && connectedVoters >= (status.voters().size() - 1) / 2 + 1;
+        NodeId id = new NodeId(member);
+        return view.node(id)
+                .map(node -> !node.isActive() && status.reachesMajorityAfterRemoving(member))
+                .orElseGet(() -> view.isRemovedManager(id));
     }
 
     private static CompletionStage<?> logVoterChange(String action, String voter, CompletionStage<Void> change) {

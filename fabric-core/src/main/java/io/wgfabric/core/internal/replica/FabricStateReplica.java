@@ -16,6 +16,7 @@ import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.command.Fabric;
 import io.wgfabric.core.internal.command.InternalCommand;
+import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.core.internal.log.ReplicatedLogException;
 import io.wgfabric.core.internal.log.ReplicatedStateMachine;
@@ -55,6 +56,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -95,6 +97,9 @@ public final class FabricStateReplica implements Fabric {
 
     /** The pending {@link #changesAfter} calls. */
     private final Set<Runnable> changeWaiters = ConcurrentHashMap.newKeySet();
+
+    /** The pending {@link #awaitStatus} calls. */
+    private final Set<Runnable> statusWaiters = ConcurrentHashMap.newKeySet();
 
     private final CompletableFuture<String> stopReason = new CompletableFuture<>();
     private final AtomicBoolean notifying = new AtomicBoolean();
@@ -147,6 +152,7 @@ public final class FabricStateReplica implements Fabric {
     public static FabricStateReplica open(ReplicatedLog log, InstantSource clock, int supportedLevel) {
         FabricStateReplica fabric = new FabricStateReplica(log, clock, supportedLevel);
         log.onBroadcast(fabric::dispatchDatagram);
+        log.onStatusChange(() -> fabric.statusWaiters.forEach(Runnable::run));
         log.start(fabric.new StateApplier());
         var unused = fabric.notifier.scheduleWithFixedDelay(
                 fabric::tick, 0, ClusterClock.TICK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
@@ -252,6 +258,26 @@ public final class FabricStateReplica implements Fabric {
 
     public ReplicatedLog log() {
         return log;
+    }
+
+    /**
+     * Returns a stage that completes once the Raft status meets a condition, which is tested whenever the leader, the term or
+     * the voters change. After {@link #TIMEOUT}, it tells whether the condition holds by then.
+     */
+    public CompletionStage<Boolean> awaitStatus(Predicate<RaftMemberStatus> condition) {
+        CompletableFuture<Boolean> met = new CompletableFuture<>();
+        Runnable test = () -> {
+            if (condition.test(log.status())) {
+                met.complete(true);
+            }
+        };
+        statusWaiters.add(test);
+        test.run();
+        return met.completeOnTimeout(false, TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                .thenApply(inTime -> {
+                    statusWaiters.remove(test);
+                    return inTime || condition.test(log.status());
+                });
     }
 
     public @Nullable Throwable haltCause() {

@@ -25,6 +25,7 @@ import io.wgfabric.api.net.PoolUsage;
 import io.wgfabric.api.node.TagGrant;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.state.model.FabricState;
+import io.wgfabric.core.internal.state.model.TombstoneTable;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
@@ -109,6 +110,13 @@ public record ReplicatedStateView(FabricState state) implements FabricStateView 
     @Override
     public boolean isRemovedManager(NodeId id) {
         return state.removed().managers().containsKey(id);
+    }
+
+    @Override
+    public boolean isRemoved(NodeId id, Instant memberAt) {
+        TombstoneTable tombstones = state.removed().nodes();
+        return node(id).isEmpty()
+                && (tombstones.find(id) != null || isRemovedManager(id) || tombstones.mayHaveEvicted(memberAt));
     }
 
     @Override

@@ -23,6 +23,8 @@ import io.wgfabric.core.Membership;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
+import io.wgfabric.core.internal.log.ReplicatedLogException;
+import io.wgfabric.core.internal.manager.RaftVoterController;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.state.EntityTags;
 import java.time.Duration;
@@ -33,6 +35,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Manages nodes through the commands of the state machine. */
@@ -105,7 +108,9 @@ final class DefaultMembership implements Membership {
             return CompletableFuture.failedFuture(
                     RequestExecutor.rejection(Reason.INVALID, "field 'reason' is required to quarantine a node"));
         }
-        return update(actor, request, node, new Command.QuarantineNode(node, reason, duration));
+        return update(actor, request, node, new Command.QuarantineNode(node, reason, duration))
+                .thenCompose(
+                        summary -> requests.execute(() -> awaitLossOfVote(node).thenApply(ignored -> summary)));
     }
 
     @Override
@@ -173,8 +178,29 @@ final class DefaultMembership implements Membership {
                                     : CompletableFuture.completedFuture(null));
             return revocation
                     .thenCompose(ignored -> fabric.submit(actor, request, remove))
-                    .thenAcceptAsync(CommandOutcome::orThrow, fabric.workers());
+                    .thenAcceptAsync(CommandOutcome::orThrow, fabric.workers())
+                    .thenCompose(ignored -> awaitLossOfVote(node));
         });
+    }
+
+    /** Waits until a removed or quarantined manager can be stopped. While it votes, the others may need it. */
+    private CompletionStage<Void> awaitLossOfVote(NodeId node) {
+        Predicate<RaftMemberStatus> isDone =
+                status -> !RaftVoterController.mustLeave(fabric.view(), status, node.text());
+        if (isDone.test(fabric.log().status())) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return fabric.awaitStatus(isDone)
+                .thenAcceptAsync(
+                        done -> {
+                            if (!done) {
+                                throw new ReplicatedLogException(
+                                        ReplicatedLogException.Outcome.UNKNOWN,
+                                        "manager " + node
+                                                + " has lost its access, but still has its vote; keep it running");
+                            }
+                        },
+                        fabric.workers());
     }
 
     private CompletionStage<Void> revokeTokenOf(FabricStateView view, NodeId node, Actor actor) {
@@ -198,17 +224,19 @@ final class DefaultMembership implements Membership {
     private void requireQuorumWithout(NodeId node) {
         RaftMemberStatus log = fabric.log().status();
         String member = node.text();
-        if (log.voters().size() < 2
+        if (fabric.view().managers().size() < 2
                 || !log.voters().contains(member)
                 || fabric.view().node(node).isEmpty()) {
             return;
         }
-        int remaining = log.voters().size() - 1;
-        long connected = log.voters().stream()
-                .filter(voter -> !voter.equals(member) && log.connected().contains(voter))
-                .count();
-        int quorum = remaining / 2 + 1;
-        if (connected < quorum) {
+        if (log.voters().size() == 1) {
+            throw RequestExecutor.rejection(
+                    Reason.QUORUM_AT_RISK, "this manager is the only voter; start another manager first");
+        }
+        if (!log.reachesMajorityAfterRemoving(member)) {
+            int remaining = log.voters().size() - 1;
+            long connected = log.connectedVotersExcept(member);
+            int quorum = remaining / 2 + 1;
             throw RequestExecutor.rejection(
                     Reason.QUORUM_AT_RISK,
                     "removing this manager would lose quorum: " + connected + " of the " + remaining

@@ -13,10 +13,8 @@ import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.core.internal.log.RaftRole;
 import io.wgfabric.core.internal.log.ReplicatedLog;
-import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.state.TestStateMachine;
-import io.wgfabric.protocol.internal.Timing;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,7 +25,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests that the Raft leader keeps the voters in sync with the cluster's managers. */
+/** Tests that a manager keeps the voters in sync with the cluster's managers. */
 class RaftVoterControllerTest {
     private static final InstantSource CLOCK = InstantSource.fixed(TestStateMachine.START);
     private static final String M1 = NodeId.of(1).text();
@@ -40,8 +38,7 @@ class RaftVoterControllerTest {
     private final List<String> changes = new ArrayList<>();
     private final Set<String> voters = new TreeSet<>(Set.of(M1, M2, M3));
     private final Set<String> connected = new TreeSet<>(voters);
-    private final LeaderControlLoop controller =
-            new LeaderControlLoop(fabric, log(), new NodePresenceTracker(CLOCK, Timing.DEFAULT), CLOCK);
+    private final RaftVoterController controller = new RaftVoterController(fabric, log());
     private int requests;
 
     /** Returns a stub Raft log that acts as the leader and records which voters are added or removed. */
@@ -75,17 +72,34 @@ class RaftVoterControllerTest {
 
     @Test
     void quarantinedManagerLosesVoteUntilReleased() {
+        controller.enablePromotion();
         controller.tick();
         assertEquals(List.of(), changes);
-        submit(TestStateMachine.SYSTEM, new Command.QuarantineNode(NodeId.of(3), "test"));
+        submit(TestStateMachine.SYSTEM, new Command.QuarantineNode(NodeId.of(1), "test"));
         controller.tick();
-        assertEquals(List.of("removeVoter " + M3), changes);
-        voters.remove(M3);
+        assertEquals(List.of("removeVoter " + M1), changes);
+        voters.remove(M1);
         controller.tick();
         assertEquals(1, changes.size(), "a quarantined manager must not be added back as a voter");
-        submit(TestStateMachine.SYSTEM, new Command.ReleaseNode(NodeId.of(3)));
+        submit(TestStateMachine.SYSTEM, new Command.ReleaseNode(NodeId.of(1)));
         controller.tick();
-        assertEquals("addVoter " + M3, changes.get(1));
+        assertEquals("addVoter " + M1, changes.get(1));
+    }
+
+    @Test
+    void managerRequestsOnlyItsOwnVoteAndOnlyOnceItServes() {
+        voters.removeAll(Set.of(M1, M2));
+        controller.tick();
+        assertEquals(List.of(), changes);
+        controller.enablePromotion();
+        assertEquals(List.of("addVoter " + M1), changes);
+    }
+
+    @Test
+    void voterWithoutATombstoneKeepsItsVote() {
+        voters.add(NodeId.of(9).text());
+        controller.tick();
+        assertEquals(List.of(), changes);
     }
 
     @Test

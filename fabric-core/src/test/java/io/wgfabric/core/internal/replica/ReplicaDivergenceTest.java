@@ -349,9 +349,7 @@ class ReplicaDivergenceTest {
         }
 
         @Override
-        public void onStatusChange(Runnable statusListener) {
-            throw new UnsupportedOperationException();
-        }
+        public void onStatusChange(Runnable statusListener) {}
 
         @Override
         public CompletionStage<Void> addVoter(String memberId, Duration timeout) {

@@ -1,6 +1,7 @@
 package io.wgfabric.core.internal.state;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeId;
@@ -13,6 +14,8 @@ import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.core.internal.replica.ReplicatedStateView;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -23,6 +26,17 @@ class TombstoneTableTest {
     private void joinAndRemove(long id) {
         machine.join(token, id).orThrow();
         machine.commit(new Command.RemoveNode(NodeId.of(id), "broken"));
+    }
+
+    private boolean isRemoved(long id, Instant memberAt) {
+        return new ReplicatedStateView(machine.state).isRemoved(NodeId.of(id), memberAt);
+    }
+
+    @Test
+    void nodeWithoutATombstoneIsNotRemoved() {
+        joinAndRemove(1);
+        assertTrue(isRemoved(1, machine.now));
+        assertFalse(isRemoved(2, machine.now.minus(Duration.ofDays(1))));
     }
 
     private List<NodeId> visibleTombstones() {
@@ -54,6 +68,8 @@ class TombstoneTableTest {
         List<NodeId> visibleTombstones = visibleTombstones();
         assertEquals(ClusterLimits.MAX_TOMBSTONES, visibleTombstones.size());
         assertEquals(NodeId.of(4), visibleTombstones.get(0));
+        assertTrue(isRemoved(1, TestStateMachine.START), "the evicted tombstones must still count");
+        assertFalse(isRemoved(9_999, machine.now), "a later node cannot be among them");
         assertEquals(NodeId.of(ClusterLimits.MAX_TOMBSTONES + 3L), visibleTombstones.get(visibleTombstones.size() - 1));
     }
 
@@ -70,9 +86,11 @@ class TombstoneTableTest {
         machine.now = machine.now.plusMillis(1);
         machine.commit(update);
         assertEquals(List.of(), visibleTombstones());
+        assertTrue(isRemoved(1, TestStateMachine.START));
         machine.now = machine.now.plusMillis(1);
         machine.commit(new Command.RemoveNode(NodeId.of(2), "broken"));
         assertEquals(1, machine.state.removed().nodes().order().size());
+        assertTrue(isRemoved(1, TestStateMachine.START));
     }
 
     @Test

@@ -61,10 +61,11 @@ sealed interface ControlMessage {
     }
 
     /** Answers a {@link FetchRequest} with committed entries of one generation. None means that the fetch is over. */
-    record FetchedEntries(long history, long id, long previousIndex, LogEntries entries) implements FromHistory {
+    record FetchedEntries(long history, long id, long previousIndex, long previousTerm, LogEntries entries)
+            implements FromHistory {
         @Override
         public void writeTo(DataOutput out) throws IOException {
-            write(out, 3, history, id, previousIndex);
+            write(out, 3, history, id, previousIndex, previousTerm);
             entries.writeTo(out);
         }
     }
@@ -143,7 +144,9 @@ sealed interface ControlMessage {
             case 0 -> new Datagram(in.readAllBytes());
             case 1 -> new GenerationNotice(in.readLong(), in.readLong());
             case 2 -> new FetchRequest(in.readLong(), in.readLong(), in.readLong(), readInt(in), readInt(in));
-            case 3 -> new FetchedEntries(in.readLong(), in.readLong(), in.readLong(), MessageDecoder.readEntries(in));
+            case 3 ->
+                new FetchedEntries(
+                        in.readLong(), in.readLong(), in.readLong(), in.readLong(), MessageDecoder.readEntries(in));
             case 4 ->
                 new FetchedChunk(
                         in.readLong(),

@@ -248,6 +248,8 @@ final class HardenedElection extends ELECTION2 {
         if (queriedAt != NEVER && timing.pollDeadline(queriedAt + timing.electionTimeout())) {
             raft.setLeaderAndTerm(null);
             queriedAt = NEVER;
+            // The response may only be late, and will not be measured. Without this, each such delay would repeat this.
+            timing.observeDelay(timing.electionTimeout());
             timing.scheduleIn(timing.electionTimeout());
         }
     }

@@ -7,7 +7,9 @@ import io.wgfabric.jgroups.internal.storage.Snapshot;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jgroups.Address;
 import org.jgroups.EmptyMessage;
@@ -89,14 +91,22 @@ final class HardenedRaft extends RAFT {
     private final RaftTiming timing;
     private final VerifyingFollower follower;
     private final Listener listener;
+    private final StallDetector stalls;
     private List<MemberId> connected = List.of();
 
     /** The last term that this process has led or may have led before it restarted. */
     private long lastLedTerm;
 
     private boolean stepped;
+    private boolean fetching;
 
-    HardenedRaft(DurableLog storage, StateMachineAdapter machine, RaftTiming timing, Listener listener) {
+    HardenedRaft(
+            DurableLog storage,
+            StateMachineAdapter machine,
+            RaftTiming timing,
+            StallDetector stalls,
+            Listener listener) {
+        this.stalls = stalls;
         this.storage = storage;
         this.machine = machine;
         this.timing = timing;
@@ -116,6 +126,13 @@ final class HardenedRaft extends RAFT {
     /** Runs a task on the Raft thread. Returns false if the queue is full. Thread-safe. */
     boolean execute(Runnable task) {
         return processing_queue.offer(new Task(task));
+    }
+
+    /** Returns where the Raft thread is now. Thread-safe. */
+    Throwable stackTrace() {
+        var trace = new Throwable("the Raft thread is blocked here");
+        Optional.ofNullable(runner.getThread()).map(Thread::getStackTrace).ifPresent(trace::setStackTrace);
+        return trace;
     }
 
     /** Ends the Raft thread and waits for it. The protocols then cannot race with the thread that stops them. */
@@ -147,6 +164,7 @@ final class HardenedRaft extends RAFT {
     @Override
     protected void process(List<Request> requests) {
         stepped = true;
+        stalls.advance();
         timing.advance();
         try {
             List<Append> appends = new ArrayList<>();
@@ -163,6 +181,8 @@ final class HardenedRaft extends RAFT {
             }
         } catch (RuntimeException | Error e) {
             listener.onFailure(e);
+        } finally {
+            stalls.advance();
         }
     }
 
@@ -323,10 +343,19 @@ final class HardenedRaft extends RAFT {
             Generation before = machine.generation();
             super.commitLogTo(endOfGeneration(commit_index + 1, Math.min(index, last_appended)), serializeResponse);
             if (machine.generation().number() != before.number()) {
-                startGeneration(machine.generation().voters().get(0).address());
+                Address firstLeader = machine.generation().voters().get(0).address();
+                // A member that had to fetch its own appointment may have led that term, and forgotten it with its
+                // disk.
+                startGeneration(fetching && firstLeader.equals(self.address()) ? null : firstLeader);
             }
         }
         return this;
+    }
+
+    /** Returns whether the log has a stop entry that is not known to be committed. */
+    boolean hasPendingStop() {
+        return LongStream.rangeClosed(commit_index + 1, last_appended)
+                .anyMatch(index -> Proposal.isStop(storage.entryAt(index)));
     }
 
     /** Returns the index of the first stop entry in a range of the log, or the end of the range. */
@@ -405,8 +434,10 @@ final class HardenedRaft extends RAFT {
                 && Generation.numberOf(lastTerm) == machine.generation().number()) {
             setLeaderAndTerm(null);
             currentTerm(lastTerm);
+            fetching = true;
             follower.handleAppendEntriesRequest(
                     entries, null, previousIndex, storage.termAt(previousIndex), 0, previousIndex + array.length);
+            fetching = false;
         }
     }
 

@@ -1,9 +1,10 @@
 package io.wgfabric.jgroups.internal.raft;
 
+import io.wgfabric.core.internal.log.MemberAccess;
 import io.wgfabric.jgroups.internal.transport.TransportConfig;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.function.Predicate;
+import java.util.function.Function;
 
 /**
  * The settings of a Raft member. {@link io.wgfabric.jgroups.internal.JGroupsReplicatedLog.Builder} describes each of them.
@@ -15,6 +16,11 @@ public record MemberConfig(
         String cluster,
         String name,
         TransportConfig transport,
-        Predicate<String> allowedMembers,
+        Function<String, MemberAccess> memberAccess,
         Duration electionTimeout,
-        long snapshotBytes) {}
+        long snapshotBytes) {
+
+    boolean isAllowed(String member) {
+        return memberAccess.apply(member) == MemberAccess.ALLOWED;
+    }
+}

@@ -1,5 +1,6 @@
 package io.wgfabric.jgroups.internal.raft;
 
+import io.wgfabric.core.internal.log.MemberAccess;
 import io.wgfabric.jgroups.internal.membership.Generation;
 import io.wgfabric.jgroups.internal.membership.MemberId;
 import io.wgfabric.jgroups.internal.raft.ControlMessage.Datagram;
@@ -17,7 +18,7 @@ import io.wgfabric.jgroups.internal.transport.MemberTransport;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
-import java.util.function.Predicate;
+import java.util.function.Function;
 import org.jgroups.Address;
 import org.jgroups.Message;
 import org.jgroups.protocols.raft.AppendEntriesResponse;
@@ -47,24 +48,20 @@ final class MessageDispatcher extends Protocol {
     private final MemberId self;
     private final MemberTransport transport;
     private final StateMachineAdapter machine;
-    private final Predicate<String> allowedMembers;
+    private final Function<String, MemberAccess> memberAccess;
     private final Handlers handlers;
     private final AtomicLong queuedBytes = new AtomicLong();
 
-    /**
-     * @param allowedMembers tests who may send requests. A denied voter still replicates and votes, because the others
-     *     may need it, if only to remove it
-     */
     MessageDispatcher(
             MemberId self,
             MemberTransport transport,
             StateMachineAdapter machine,
-            Predicate<String> allowedMembers,
+            Function<String, MemberAccess> memberAccess,
             Handlers handlers) {
         this.self = self;
         this.transport = transport;
         this.machine = machine;
-        this.allowedMembers = allowedMembers;
+        this.memberAccess = memberAccess;
         this.handlers = handlers;
     }
 
@@ -114,11 +111,11 @@ final class MessageDispatcher extends Protocol {
     }
 
     private boolean maySendRequests(MemberId sender) {
-        boolean allowed = sender.equals(self) || allowedMembers.test(sender.name());
-        if (!allowed) {
+        MemberAccess access = sender.equals(self) ? MemberAccess.ALLOWED : memberAccess.apply(sender.name());
+        if (access == MemberAccess.DENIED) {
             transport.reject(sender, "it was removed or quarantined, so it may only replicate");
         }
-        return allowed;
+        return access == MemberAccess.ALLOWED;
     }
 
     private void enqueue(Message message, Runnable handler) {
@@ -161,13 +158,18 @@ final class MessageDispatcher extends Protocol {
         Address sender = member.address();
         if (message instanceof FromHistory state && !handlers.fetcher().isCompatible(state.history())) {
             handlers.fetcher().abandon(sender);
-            transport.reject(member, "its data comes from another recovery or restore; erase it and join it again");
+            transport.reject(
+                    member,
+                    "its data comes from another recovery or restore; stop the managers of the one that you have abandoned");
         } else if (message instanceof GenerationNotice notice) {
+            if (memberAccess.apply(member.name()) != MemberAccess.DENIED) {
+                handlers.fetcher().requireNotOldCopy(member, notice.generation());
+            }
             handlers.fetcher().compareGeneration(sender, notice.generation());
         } else if (message instanceof FetchRequest request) {
             handlers.fetcher().onRequest(sender, request);
         } else if (message instanceof FetchedEntries entries) {
-            handlers.fetcher().onEntries(sender, entries);
+            handlers.fetcher().onEntries(member, entries);
         } else if (message instanceof FetchedChunk chunk) {
             handlers.fetcher().onChunk(sender, chunk);
         } else if (message instanceof ReadIndexRequest request) {

@@ -92,7 +92,7 @@ final class PendingRequests {
                 if (hasLeader || !isWaitingForLeader()) {
                     fail(timeoutReason);
                 } else {
-                    fail(noQuorum());
+                    fail(noLeader.get());
                 }
             }
         }
@@ -105,7 +105,7 @@ final class PendingRequests {
     private final Set<Request> pending = new HashSet<>();
     private final ScheduledExecutorService timer;
     private final Executor callbacks;
-    private final Supplier<String> noLeaderReason;
+    private final Supplier<ReplicatedLogException> noLeader;
     private long pendingBytes;
     private boolean hasLeader;
     private boolean quorumLost;
@@ -113,12 +113,12 @@ final class PendingRequests {
 
     /**
      * @param callbacks completes the futures, so that callers' code runs neither under a lock nor on the Raft thread
-     * @param noLeaderReason explains to an operator why there is no leader
+     * @param noLeader explains to an operator why there is no leader
      */
-    PendingRequests(ScheduledExecutorService timer, Executor callbacks, Supplier<String> noLeaderReason) {
+    PendingRequests(ScheduledExecutorService timer, Executor callbacks, Supplier<ReplicatedLogException> noLeader) {
         this.timer = timer;
         this.callbacks = callbacks;
-        this.noLeaderReason = noLeaderReason;
+        this.noLeader = noLeader;
     }
 
     /** Returns a new request, which has already failed if it cannot be served. */
@@ -150,16 +150,12 @@ final class PendingRequests {
             return new ReplicatedLogException(Outcome.NOT_APPLIED, stopReason);
         }
         if (quorumLost && request.needsLeader) {
-            return noQuorum();
+            return noLeader.get();
         }
         if (pending.size() >= MAX_PENDING || pendingBytes + request.bytes > MAX_PENDING_BYTES) {
             return new ReplicatedLogException(Outcome.NOT_APPLIED, "too many commands are pending; retry later");
         }
         return null;
-    }
-
-    private ReplicatedLogException noQuorum() {
-        return ReplicatedLogException.noQuorum(noLeaderReason.get());
     }
 
     /** @param isQuorumLost whether there has been no leader for so long that requests should fail without waiting */
@@ -169,7 +165,7 @@ final class PendingRequests {
         if (quorumLost) {
             List.copyOf(pending).stream()
                     .filter(Request::isWaitingForLeader)
-                    .forEach(request -> request.fail(noQuorum()));
+                    .forEach(request -> request.fail(noLeader.get()));
         }
     }
 

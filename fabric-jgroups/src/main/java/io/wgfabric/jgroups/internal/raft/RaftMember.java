@@ -4,11 +4,14 @@ import io.wgfabric.core.internal.log.RaftLogMetricsListener;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.core.internal.log.RaftRole;
 import io.wgfabric.core.internal.log.ReplicatedLog;
+import io.wgfabric.core.internal.log.ReplicatedLogException;
 import io.wgfabric.core.internal.log.ReplicatedStateMachine;
+import io.wgfabric.core.internal.log.UnusableLogException;
 import io.wgfabric.jgroups.internal.membership.Generation;
 import io.wgfabric.jgroups.internal.membership.MemberId;
 import io.wgfabric.jgroups.internal.raft.PendingRequests.Request;
 import io.wgfabric.jgroups.internal.storage.DurableLog;
+import io.wgfabric.jgroups.internal.transport.ConnectionPolicy;
 import io.wgfabric.jgroups.internal.transport.MemberTransport;
 import java.io.IOException;
 import java.time.Duration;
@@ -55,7 +58,8 @@ public final class RaftMember {
     private final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1, threads("timer"));
     private final ExecutorService callbacks = Executors.newSingleThreadExecutor(threads("callback"));
     private final ExecutorService snapshotWriter = Executors.newSingleThreadExecutor(threads("snapshot"));
-    private final PendingRequests requests = new PendingRequests(timer, callbacks, this::noLeaderReason);
+    private final PendingRequests requests = new PendingRequests(timer, callbacks, this::explainNoLeader);
+    private final StallDetector stalls = new StallDetector();
     private final AtomicBoolean connectionsChanged = new AtomicBoolean();
     private final AtomicBoolean stopped = new AtomicBoolean();
     private final DurableLog storage;
@@ -97,18 +101,21 @@ public final class RaftMember {
         var redirect = new HardenedRedirect(this::validate);
         proposals = new ProposalTracker(redirect::send, timing, listeners::metrics);
         machine = new StateMachineAdapter(replica, proposals, this::halt);
-        transport = new MemberTransport(config.transport(), self, this::mayConnect, this::onConnectionChange);
-        raft = new HardenedRaft(storage, machine, timing, new RaftListener());
+        transport = new MemberTransport(config.transport(), self, new Connections(), this::onConnectionChange);
+        raft = new HardenedRaft(storage, machine, timing, stalls, new RaftListener());
         snapshots = new SnapshotScheduler(
                 storage, machine, timing, config.snapshotBytes(), snapshotWriter, this::wakeUp, listeners::metrics);
         fetcher = new StateFetcher(raft, storage, machine, timing, snapshots);
         election = new HardenedElection(self, timing, () -> fetcher.announceGeneration(null));
         reads = new ReadIndexHandler(raft, machine, timing);
-        voterChanges = new VoterChangeHandler(self, raft, machine, timing, () -> connected, config.allowedMembers());
+        voterChanges = new VoterChangeHandler(self, raft, machine, timing, () -> connected, config::isAllowed);
         var handlers =
                 new MessageDispatcher.Handlers(raft, redirect, fetcher, reads, voterChanges, listeners::onBroadcast);
-        var dispatcher = new MessageDispatcher(self, transport, machine, config.allowedMembers(), handlers);
+        var dispatcher = new MessageDispatcher(self, transport, machine, config.memberAccess(), handlers);
         try {
+            if (storage.isOldCopy()) {
+                throw new UnusableLogException(StateFetcher.OLD_COPY + ", as another manager has proved earlier");
+            }
             storage.prepareForWriting();
             channel = new JChannel(transport, dispatcher, election, raft, redirect) {
                 @Override
@@ -136,6 +143,8 @@ public final class RaftMember {
             }
             running = true;
         }
+        long interval = timing.noLeaderTimeout() / StallDetector.CHECKS;
+        var unused = timer.scheduleWithFixedDelay(this::checkProgress, interval, interval, TimeUnit.NANOSECONDS);
     }
 
     /** Returns the member's channel, so that tests can insert protocols that inject faults. */
@@ -182,20 +191,21 @@ public final class RaftMember {
 
     public RaftMemberStatus status() {
         Standing current = standing;
-        boolean halted = stopped.get();
-        MemberId leader = halted ? null : current.leader();
+        RaftRole role = stopped.get() ? RaftRole.HALTED : stalls.isStalled() ? RaftRole.STALLED : current.role();
+        boolean inactive = role != current.role();
+        MemberId leader = inactive ? null : current.leader();
         // jgroups-raft applies an entry as it commits it.
         long index = machine.appliedIndex();
         return new RaftMemberStatus(
                 self.name(),
-                halted ? RaftRole.HALTED : current.role(),
+                role,
                 leader == null ? null : leader.name(),
                 Generation.numberOf(current.term()),
                 Generation.positionOf(current.term()),
                 index,
                 index,
                 voterNames,
-                halted ? Set.of(self.name()) : connectedNames);
+                inactive ? Set.of(self.name()) : connectedNames);
     }
 
     public long snapshotBytes() {
@@ -206,31 +216,89 @@ public final class RaftMember {
         return transport.rejectionCount();
     }
 
-    private String noLeaderReason() {
+    private ReplicatedLogException explainNoLeader() {
+        if (stalls.isStalled()) {
+            return new ReplicatedLogException(
+                    ReplicatedLogException.Outcome.NOT_APPLIED, "this manager has stalled; see its log");
+        }
         Generation generation = machine.generation();
         int voters = generation.voters().size();
         if (voters == 0) {
-            return "this manager has not received the Raft log from another manager yet; retry shortly";
+            return ReplicatedLogException.noQuorum(
+                    "this manager has not received the Raft log from another manager yet; retry shortly");
         }
         SortedSet<String> unreachable = new TreeSet<>(generation.voterNames());
         unreachable.removeAll(connectedNames);
         int needed = unreachable.size() - (voters - generation.majority());
         if (needed <= 0) {
-            return "no leader elected although " + (voters - unreachable.size()) + " of " + voters
-                    + " managers are connected; writes are rejected until an election succeeds";
+            String remedy = unreachable.isEmpty()
+                    ? "retry shortly"
+                    : "try another manager, and check the network between this one and "
+                            + String.join(", ", unreachable);
+            return ReplicatedLogException.noQuorum("this manager knows of no leader, although it reaches "
+                    + (voters - unreachable.size()) + " of " + voters + " managers; " + remedy);
         }
-        return "no quorum (" + unreachable.size() + " of " + voters + " managers unreachable: "
-                + String.join(", ", unreachable) + "); writes are rejected until "
-                + (needed == 1 ? "1 more is" : needed + " more are") + " reachable";
+        return ReplicatedLogException.majorityUnreachable(
+                "no quorum (" + unreachable.size() + " of " + voters + " managers unreachable: "
+                        + String.join(", ", unreachable) + "); writes are rejected until "
+                        + (needed == 1 ? "1 more is" : needed + " more are") + " reachable");
+    }
+
+    /** Runs on the timer's thread. A stalled member behaves like one that is cut off from the others. */
+    private void checkProgress() {
+        if (!stalls.check() || stopped.get()) {
+            return;
+        }
+        if (stalls.isStalled()) {
+            requests.update(false, true);
+        } else {
+            wakeUp();
+        }
+        callbacks.execute(listeners::onStatusChange);
+        // On another thread, because the log file may be on the disk that hangs.
+        threads("stall").newThread(describeProgress()).start();
+    }
+
+    private Runnable describeProgress() {
+        if (!stalls.isStalled()) {
+            return () -> LOG.log(System.Logger.Level.INFO, "Replication continues after a stall");
+        }
+        String message = "This manager has stalled, and does not serve until it continues: ";
+        if (storage.isWriting()) {
+            return () -> LOG.log(
+                    System.Logger.Level.ERROR,
+                    message + "a write to " + config.directory() + " has not completed; check the disk");
+        }
+        Throwable trace = raft.stackTrace();
+        return () -> LOG.log(System.Logger.Level.ERROR, message + "replication makes no progress", trace);
     }
 
     // Calls of the transport's threads
 
-    /** A removed voter stays connected until the generation without it is known to work; see {@link #status}. */
-    private boolean mayConnect(String name) {
-        return config.allowedMembers().test(name)
-                || voterNames.contains(name)
-                || machine.generation().hasVoterNamed(name);
+    private final class Connections implements ConnectionPolicy {
+        @Override
+        public long generation() {
+            return machine.generation().number();
+        }
+
+        @Override
+        public @Nullable String findObjection(String member, long generation) {
+            // A removed voter stays connected until the generation without it is known to work.
+            if (voterNames.contains(member) || machine.generation().hasVoterNamed(member)) {
+                return null;
+            }
+            return switch (config.memberAccess().apply(member)) {
+                case ALLOWED -> null;
+                case UNKNOWN ->
+                    generation > generation() || generation() == 0 ? null : "this manager has no record of it";
+                case DENIED -> "it was removed or quarantined";
+            };
+        }
+
+        @Override
+        public boolean isStalled() {
+            return stalls.isStalled();
+        }
     }
 
     private void onConnectionChange() {

@@ -1,5 +1,7 @@
 package io.wgfabric.jgroups.internal.raft;
 
+import io.wgfabric.core.internal.log.UnusableLogException;
+import io.wgfabric.jgroups.internal.membership.MemberId;
 import io.wgfabric.jgroups.internal.raft.ControlMessage.FetchRequest;
 import io.wgfabric.jgroups.internal.raft.ControlMessage.FetchedChunk;
 import io.wgfabric.jgroups.internal.raft.ControlMessage.FetchedEntries;
@@ -8,7 +10,9 @@ import io.wgfabric.jgroups.internal.storage.DurableLog;
 import io.wgfabric.jgroups.internal.storage.Snapshot;
 import io.wgfabric.jgroups.internal.storage.SnapshotFile;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.security.SecureRandom;
+import java.util.List;
 import java.util.Optional;
 import org.jgroups.Address;
 import org.jgroups.protocols.raft.LogEntries;
@@ -21,9 +25,14 @@ import org.jspecify.annotations.Nullable;
  * <p>The member fetches committed state from any member that is ahead. That must work without a leader, because a new
  * generation may need this member's vote to elect one. It requests one chunk at a time, so the transfer neither floods
  * a slow link nor starts over after an interruption. jgroups-raft sends a snapshot as one message instead.
+ *
+ * <p>A member that is ahead can also prove that the log has forked, because one of the two has run from an old copy of
+ * its disk. This member then halts, so that neither log overwrites the other.
  */
 final class StateFetcher {
     private static final System.Logger LOG = System.getLogger(StateFetcher.class.getName());
+    static final String OLD_COPY = "the Raft log is an old copy, such as a disk snapshot";
+
     private static final int MAX_SNAPSHOT_BYTES = 1 << 30;
 
     /** The number of consecutive requests that a source may leave unanswered before another one may take over. */
@@ -84,6 +93,22 @@ final class StateFetcher {
         return otherGeneration == generation();
     }
 
+    /**
+     * Halts this member for good if it is the sole voter of an earlier generation. Only it can have committed the stop
+     * entry of that generation, so it has forgotten doing so.
+     */
+    void requireNotOldCopy(MemberId witness, long witnessGeneration) {
+        if (witnessGeneration > generation() && isSoleVoter() && !raft.hasPendingStop()) {
+            storage.setOldCopy(true);
+            String message = OLD_COPY + ": manager " + witness.name() + " has changes that this manager has forgotten";
+            throw new UncheckedIOException(message, new UnusableLogException(message));
+        }
+    }
+
+    private boolean isSoleVoter() {
+        return machine.generation().voters().equals(List.of(storage.member()));
+    }
+
     private long generation() {
         return machine.generation().number();
     }
@@ -101,6 +126,7 @@ final class StateFetcher {
      */
     void fetchFrom(Address member) {
         if (source == null
+                && !isSoleVoter()
                 && (raft.leader() == null || machine.generation().voter(member).isPresent())) {
             source = member;
             attempts = 0;
@@ -153,9 +179,18 @@ final class StateFetcher {
         return true;
     }
 
-    void onEntries(Address sender, FetchedEntries response) {
-        if (!accept(sender, response.history(), response.id())) {
+    void onEntries(MemberId sender, FetchedEntries response) {
+        if (!accept(sender.address(), response.history(), response.id())) {
             return;
+        }
+        long ownTerm = storage.termAt(response.previousIndex());
+        if (ownTerm != DurableLog.NO_TERM
+                && response.previousTerm() != DurableLog.NO_TERM
+                && ownTerm != response.previousTerm()) {
+            // This does not show which side is old, because old copies can start later generations too.
+            throw new IllegalStateException(
+                    "the Raft log contradicts that of manager " + sender.name()
+                            + ", so some managers were started from old copies of their disks; stop those, and keep every data directory");
         }
         download = null;
         if (response.entries().size() == 0) {
@@ -208,7 +243,19 @@ final class StateFetcher {
             storage.forEach(
                     (entry, index) -> entries.add(entry), previous + 1, raft.endOfGeneration(previous + 1, last));
         }
-        raft.down(new FetchedEntries(storage.history(), request.id(), previous, entries).toMessage(requester));
+        // The requester has committed that entry. If its generation is over, it cannot have committed more than this
+        // one.
+        boolean comparable = previous <= raft.commitIndex() || request.generation() < generation();
+        long previousTerm = comparable ? committedTermAt(previous) : DurableLog.NO_TERM;
+        raft.down(new FetchedEntries(storage.history(), request.id(), previous, previousTerm, entries)
+                .toMessage(requester));
+    }
+
+    /** Returns the term of a committed entry, or the first term in which a later entry can be committed. */
+    private long committedTermAt(long index) {
+        return index <= raft.commitIndex()
+                ? storage.termAt(index)
+                : machine.generation().firstTerm();
     }
 
     private void sendChunk(Address requester, FetchRequest request) {

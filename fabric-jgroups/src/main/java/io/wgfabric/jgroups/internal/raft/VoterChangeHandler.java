@@ -148,6 +148,7 @@ final class VoterChangeHandler {
         CatchUp catchUp = catchUps.get(follower);
         if (catchUp != null
                 && !hasExpired(catchUp)
+                && allowedMembers.test(catchUp.learner().name())
                 && raft.matchIndex(catchUp.learner()) >= catchUp.index()
                 && canProposeStop()) {
             proposeStop(machine.generation().with(catchUp.learner()).ledBy(self));

@@ -41,6 +41,7 @@ import org.jspecify.annotations.Nullable;
  *       replaces all entries from its first index on.
  *   <li>{@value SnapshotFile#NAME}: the latest snapshot. Replaced before the log is compacted.
  *   <li>{@value #COMMIT_FILE}: a lower bound of the commit index. Not synced, because the leader repeats it.
+ *   <li>{@value #OLD_COPY_FILE}: an empty file that exists if another member has proved the directory an old copy.
  * </ul>
  *
  * <p>Entries since the snapshot are also kept in memory. jgroups-raft ignores exceptions, so a failed write is reported
@@ -50,6 +51,7 @@ public final class DurableLog implements Log {
     public static final String MEMBER_FILE = "member";
     public static final String LOG_FILE = "entries.wal";
     public static final String COMMIT_FILE = "commit";
+    public static final String OLD_COPY_FILE = "old-copy";
 
     /** The term of an index that is not in the log. */
     public static final long NO_TERM = -1;
@@ -84,6 +86,7 @@ public final class DurableLog implements Log {
     private long baseTerm;
     private long commitIndex;
     private volatile boolean unusable;
+    private volatile boolean writing;
 
     private DurableLog(
             Path directory,
@@ -280,13 +283,14 @@ public final class DurableLog implements Log {
     }
 
     private IOException corrupt(String file, String problem) {
-        return new CorruptDataException(directory.resolve(file), problem);
+        return Frames.corrupt(directory.resolve(file), problem);
     }
 
     private void write(Write write) {
         if (unusable) {
             throw new IllegalStateException("the Raft log in " + directory + " is closed");
         }
+        writing = true;
         try {
             write.run();
         } catch (IOException | RuntimeException | Error e) {
@@ -294,6 +298,8 @@ public final class DurableLog implements Log {
             var failure = new IOException("cannot write the Raft log in " + directory + ": " + e.getMessage(), e);
             onFailure.accept(failure);
             throw new UncheckedIOException(failure);
+        } finally {
+            writing = false;
         }
     }
 
@@ -327,6 +333,21 @@ public final class DurableLog implements Log {
             history = newHistory;
             write(this::writeMember);
         }
+    }
+
+    /** Returns whether this directory lacks entries that its member has committed. */
+    public boolean isOldCopy() {
+        return exists(OLD_COPY_FILE);
+    }
+
+    public void setOldCopy(boolean isOldCopy) {
+        Path file = directory.resolve(OLD_COPY_FILE);
+        write(isOldCopy ? () -> AtomicFiles.write(file, new byte[0]) : () -> Files.deleteIfExists(file));
+    }
+
+    /** Returns whether a write is in progress. Thread-safe. */
+    public boolean isWriting() {
+        return writing;
     }
 
     public SnapshotFile snapshots() {
@@ -530,6 +551,6 @@ public final class DurableLog implements Log {
 
     @Override
     public void delete() {
-        throw new UnsupportedOperationException("stop the member and delete " + directory);
+        throw new UnsupportedOperationException("a Raft log is never deleted by its member");
     }
 }

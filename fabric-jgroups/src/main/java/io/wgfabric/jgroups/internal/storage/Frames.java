@@ -1,5 +1,6 @@
 package io.wgfabric.jgroups.internal.storage;
 
+import io.wgfabric.core.internal.log.UnusableLogException;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -44,10 +45,10 @@ public final class Frames {
     }
 
     /** Returns the payload of the first frame of a file, or fails if it is damaged. */
-    static ByteBuffer firstPayload(Path file, byte[] content) throws CorruptDataException {
+    static ByteBuffer firstPayload(Path file, byte[] content) throws IOException {
         ByteBuffer payload = payloadAt(content, 0);
         if (payload == null) {
-            throw new CorruptDataException(file, "has a wrong checksum");
+            throw corrupt(file, "has a wrong checksum");
         }
         return payload;
     }
@@ -55,7 +56,7 @@ public final class Frames {
     /** Reads a whole file. {@link Files#readAllBytes} would leave a native buffer of its size on the calling thread. */
     public static byte[] readFile(Path file) throws IOException {
         if (!Files.exists(file)) {
-            throw new CorruptDataException(file, "is missing");
+            throw corrupt(file, "is missing");
         }
         try (var in = new FileInputStream(file.toFile())) {
             return in.readAllBytes();
@@ -87,5 +88,10 @@ public final class Frames {
         var crc = new CRC32C();
         crc.update(bytes, offset, length);
         return (int) crc.getValue();
+    }
+
+    /** Returns the exception for a damaged or missing file. A member must not run without what it has stored. */
+    static IOException corrupt(Path file, String problem) {
+        return new UnusableLogException("corrupt Raft data: " + file + " " + problem);
     }
 }

@@ -45,6 +45,9 @@ final class ConnectionManager {
     /** The longest delay between attempts to connect, and the interval at which addresses and certificates are checked. */
     private static final Duration MAX_DIAL_DELAY = Duration.ofSeconds(1);
 
+    /** How long a host is assumed to be the member that last responded there. Its name or address can move to another. */
+    private static final Duration IDENTITY_LIFETIME = Duration.ofSeconds(5);
+
     private static final Duration FLUSH_TIMEOUT = Duration.ofMillis(250);
 
     /** An address at which a member may listen. */
@@ -55,6 +58,12 @@ final class ConnectionManager {
         volatile boolean dialing;
         volatile int failures;
         volatile long nextDialNanos = System.nanoTime();
+
+        /** Returns the member that is assumed to be here. A JGroups address never moves to another process. */
+        @Nullable String memberAt(SocketAddress address) {
+            boolean expired = System.nanoTime() - nextDialNanos >= IDENTITY_LIFETIME.toNanos();
+            return expired && address instanceof InetSocketAddress ? null : member;
+        }
     }
 
     private final MemberNetwork network;
@@ -149,7 +158,7 @@ final class ConnectionManager {
         long waitNanos = MAX_DIAL_DELAY.toNanos();
         for (SocketAddress address : addresses.stream().limit(MAX_TARGETS).toList()) {
             DialTarget target = targets.computeIfAbsent(address, unused -> new DialTarget());
-            String member = target.member;
+            String member = target.memberAt(address);
             // A member with several addresses is dialed at one of them at a time.
             boolean hasOtherAddress = member != null && !missing.add(member);
             if (target.dialing || hasOtherAddress || isConnected(member)) {
@@ -275,7 +284,7 @@ final class ConnectionManager {
      * because a removed voter waits for the one that confirms its removal.
      */
     private boolean closeIfRevoked(MemberConnection connection) {
-        boolean revoked = authenticator.authorize(connection.certificates()).isEmpty();
+        boolean revoked = !authenticator.isAuthorized(connection);
         if (revoked) {
             unregister(connection);
             connection.closeAfterFlush(FLUSH_TIMEOUT);

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param jgroupsVersion the sender's JGroups version, which determines the encoding of its messages
  * @param group see {@link TransportConfig#group}
  * @param incarnation a random number that changes whenever the sender restarts
+ * @param generation the number of the sender's generation when it connected
  * @param address see {@link MemberNetwork#advertisedAddress}
  */
 record Handshake(
@@ -20,8 +21,13 @@ record Handshake(
         String group,
         MemberId member,
         long incarnation,
+        long generation,
         @Nullable InetSocketAddress address) {
-    private static final byte FORMAT_VERSION = 1;
+    private static final byte FORMAT_VERSION = 2;
+
+    Handshake withGeneration(long number) {
+        return new Handshake(jgroupsVersion, group, member, incarnation, number, address);
+    }
 
     void writeTo(DataOutput out) throws IOException {
         out.writeByte(FORMAT_VERSION);
@@ -29,6 +35,7 @@ record Handshake(
         out.writeUTF(group);
         out.writeUTF(member.raftId());
         out.writeLong(incarnation);
+        out.writeLong(generation);
         out.writeBoolean(address != null);
         if (address != null) {
             writeAddress(address, out);
@@ -44,6 +51,7 @@ record Handshake(
                 in.readShort(),
                 in.readUTF(),
                 MemberId.parse(in.readUTF()),
+                in.readLong(),
                 in.readLong(),
                 in.readBoolean() ? readAddress(in) : null);
     }

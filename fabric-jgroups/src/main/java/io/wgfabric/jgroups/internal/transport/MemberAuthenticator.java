@@ -13,7 +13,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import javax.net.ssl.SSLSocket;
 import org.jgroups.Version;
@@ -37,16 +36,16 @@ final class MemberAuthenticator {
 
     private final TransportConfig config;
     private final Handshake local;
-    private final Predicate<String> allowedMembers;
+    private final ConnectionPolicy policy;
     private final Map<Socket, PendingHandshake> pending = new LinkedHashMap<>();
     private final Map<String, Long> loggedAtNanos = new ConcurrentHashMap<>();
     private final LongAdder rejections = new LongAdder();
     private boolean closed;
 
-    MemberAuthenticator(TransportConfig config, Handshake local, Predicate<String> allowedMembers) {
+    MemberAuthenticator(TransportConfig config, Handshake local, ConnectionPolicy policy) {
         this.config = config;
         this.local = local;
-        this.allowedMembers = allowedMembers;
+        this.policy = policy;
     }
 
     /** Starts the time limit for a socket's handshakes. Returns false after closing a socket that may not connect. */
@@ -57,7 +56,7 @@ final class MemberAuthenticator {
         if (denied) {
             reject(host, "its source address is not allowed");
         }
-        if (denied || closed) {
+        if (denied || closed || policy.isStalled()) {
             Util.close(socket);
             return false;
         }
@@ -125,23 +124,22 @@ final class MemberAuthenticator {
     private @Nullable MemberConnection handshake(Socket socket, boolean inbound) throws IOException {
         socket.setTcpNoDelay(true);
         socket.setSoTimeout((int) HANDSHAKE_TIMEOUT.toMillis());
-        // Without a port, the client offers no earlier session, so the server checks its certificate every time.
-        var tls = (SSLSocket) config.tls().getSocketFactory().createSocket(socket, "member", -1, true);
+        // A resumed session skips the certificate check (RFC 8446, section 2.2), and a new context has none to resume.
+        var tls = (SSLSocket) config.tls().get().getSocketFactory().createSocket(socket, "member", -1, true);
         tls.setUseClientMode(!inbound);
         tls.setEnabledProtocols(new String[] {"TLSv1.3"});
         tls.setNeedClientAuth(true);
         tls.startHandshake();
         var certificates = (X509Certificate[]) tls.getSession().getPeerCertificates();
-        Optional<String> name = authorize(certificates);
-        if (name.isEmpty()) {
+        if (identify(certificates).isEmpty()) {
             return null;
         }
-        var connection = new MemberConnection(socket, tls, certificates, local);
-        String problem = findProblem(name.get(), connection.remote());
-        if (problem != null) {
-            reject(name.get(), problem);
+        var connection = new MemberConnection(socket, tls, certificates, local.withGeneration(policy.generation()));
+        if (!isAuthorized(connection)) {
+            return null;
         }
-        return problem == null ? connection : null;
+        connection.confirm();
+        return connection;
     }
 
     private @Nullable String findProblem(String name, Handshake remote) {
@@ -155,17 +153,28 @@ final class MemberAuthenticator {
             return "it runs JGroups " + Version.print(remote.jgroupsVersion()) + ", which is incompatible with "
                     + Version.print(local.jgroupsVersion()) + "; run the same version on all managers";
         }
-        return null;
+        return policy.findObjection(name, remote.generation());
     }
 
-    /** Returns the name of the member that a certificate chain identifies, if that member may connect now. */
-    Optional<String> authorize(X509Certificate[] certificates) {
+    private Optional<String> identify(X509Certificate[] certificates) {
         Optional<String> name = config.identities().apply(certificates);
-        Optional<String> allowed = name.filter(allowedMembers);
-        if (allowed.isEmpty()) {
-            reject(name.orElse("an unidentified peer"), "it is not a manager, or was removed from the cluster");
+        if (name.isEmpty()) {
+            reject("an unidentified peer", "it is not a manager of this cluster");
         }
-        return allowed;
+        return name;
+    }
+
+    /** Returns whether the member at the other end may be connected now. */
+    boolean isAuthorized(MemberConnection connection) {
+        String name = identify(connection.certificates()).orElse(null);
+        if (name == null || policy.isStalled()) {
+            return false;
+        }
+        String problem = findProblem(name, connection.remote());
+        if (problem != null) {
+            reject(name, problem);
+        }
+        return problem == null;
     }
 
     /** Counts a rejected connection or message, and logs each peer and reason once per interval. */

@@ -29,6 +29,7 @@ final class MemberConnection {
 
     private static final Duration PING_INTERVAL = Duration.ofSeconds(1);
     private static final int MAX_FRAME_BYTES = 4 << 20;
+    private static final int ACCEPTED = 1;
 
     /** The limit on unsent data. Further frames are dropped, which Raft tolerates. */
     private static final long MAX_QUEUED_BYTES = 16 << 20;
@@ -61,7 +62,7 @@ final class MemberConnection {
     private volatile List<? extends SocketAddress> reportedAddresses = List.of();
     private volatile @Nullable Long retiredUntilNanos;
 
-    /** Exchanges handshakes over a TLS socket whose peer has been authorized. */
+    /** Exchanges handshakes over a TLS socket whose certificate has been accepted. */
     MemberConnection(Socket socket, SSLSocket tls, X509Certificate[] certificates, Handshake local) throws IOException {
         this.socket = socket;
         this.tls = tls;
@@ -72,6 +73,14 @@ final class MemberConnection {
         out.flush();
         in = new DataInputStream(tls.getInputStream());
         remote = Handshake.readFrom(in);
+    }
+
+    /** Accepts the peer, and waits until it has accepted this member. A refused member thus never appears connected. */
+    void confirm() throws IOException {
+        tls.getOutputStream().write(ACCEPTED);
+        if (in.read() != ACCEPTED) {
+            throw new IOException("the peer has refused this member");
+        }
         tls.setSoTimeout((int) SILENCE_TIMEOUT.toMillis());
     }
 

@@ -7,7 +7,6 @@ import java.net.InetAddress;
 import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.List;
-import java.util.function.Predicate;
 import org.jgroups.Address;
 import org.jgroups.Message;
 import org.jgroups.PhysicalAddress;
@@ -28,19 +27,18 @@ public final class MemberTransport extends TP {
     private final MemberAuthenticator authenticator;
     private final ConnectionManager connections;
 
-    /**
-     * @param allowedMembers tests whether the member of this name may be connected now
-     * @param onConnectionChange runs when a member has connected or disconnected, and must not block
+    /** @param onConnectionChange runs when a member has connected or disconnected, and must not block
      */
     public MemberTransport(
-            TransportConfig config, MemberId self, Predicate<String> allowedMembers, Runnable onConnectionChange) {
+            TransportConfig config, MemberId self, ConnectionPolicy policy, Runnable onConnectionChange) {
         var local = new Handshake(
                 Version.version,
                 config.group(),
                 self,
                 new SecureRandom().nextLong(),
+                policy.generation(),
                 config.network().advertisedAddress());
-        authenticator = new MemberAuthenticator(config, local, allowedMembers);
+        authenticator = new MemberAuthenticator(config, local, policy);
         connections = new ConnectionManager(config.network(), local, authenticator, this::deliver, onConnectionChange);
         // Each connection batches its own frames, and no protocol above needs JGroups' threads or timers.
         bundler = new NoBundler();

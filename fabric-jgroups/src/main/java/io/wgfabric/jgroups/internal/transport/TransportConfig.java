@@ -5,6 +5,7 @@ import java.security.cert.X509Certificate;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 
 /**
@@ -12,13 +13,14 @@ import javax.net.ssl.SSLContext;
  * message, so they must be fast and thread-safe. Their results may change, which applies to open connections.
  *
  * @param group the cluster name and epoch; members of different groups do not connect
- * @param tls presents this member's certificate, and decides which certificates can complete a handshake
+ * @param tls creates a context that presents this member's certificate, and decides which certificates can complete a
+ *     handshake
  * @param identities maps a certificate chain, leaf first, to the name of the member that it currently identifies
  * @param allowedSources tests the source address of an inbound connection, before the handshake
  */
 public record TransportConfig(
         String group,
         MemberNetwork network,
-        SSLContext tls,
+        Supplier<SSLContext> tls,
         Function<X509Certificate[], Optional<String>> identities,
         Predicate<InetAddress> allowedSources) {}

@@ -86,7 +86,7 @@ final class MessageRaceTest {
                     }
                     return null;
                 });
-        raft = new HardenedRaft(storage, machine, timing, listener);
+        raft = new HardenedRaft(storage, machine, timing, new StallDetector(), listener);
         election = new HardenedElection(self, timing, () -> {});
         Protocol network = new Protocol() {
             @Override

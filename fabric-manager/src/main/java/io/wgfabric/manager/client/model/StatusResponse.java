@@ -109,7 +109,13 @@ public record StatusResponse(
             String api,
             @TextOf(NodeInfo.Status.class) String status,
             int maxFeatureLevel,
-            @Nullable Boolean tunnel) {}
+            @Nullable Boolean tunnel) {
+
+        /** Returns whether the responding manager has no replication connection to this one. */
+        public boolean lacksConnection() {
+            return role.equals(ManagerRole.UNREACHABLE.text());
+        }
+    }
 
     /**
      * The Raft status of the responding manager.

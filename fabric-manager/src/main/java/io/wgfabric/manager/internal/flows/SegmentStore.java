@@ -551,8 +551,8 @@ final class SegmentStore {
         String damage = !isDamaged()
                 ? null
                 : "records in " + directory
-                        + " are damaged; to copy them from another manager, stop this one,"
-                        + " delete that directory and start it again";
+                        + " are damaged; if there is another manager to copy them from, stop this one,"
+                        + " move that directory aside and start it again";
         return new FlowResult.History(
                 enabled,
                 since == Long.MAX_VALUE ? null : Instant.ofEpochMilli(Math.max(since, manifest.losses.since())),

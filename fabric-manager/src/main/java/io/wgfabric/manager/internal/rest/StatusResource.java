@@ -246,11 +246,13 @@ final class StatusResource {
     }
 
     void liveness(RestExchange exchange) {
+        requireProgress();
         boolean ok = context.fabric().haltCause() == null && logStatus().role() != RaftRole.HALTED;
         respondToProbe(exchange, ok, "replica has halted; see the manager's log for details");
     }
 
     void readiness(RestExchange exchange) {
+        requireProgress();
         if (!context.fabric().isConsistent()) {
             throw unavailable("state conflicts with another manager's; see the manager's log for details");
         }
@@ -258,6 +260,12 @@ final class StatusResource {
                 && logStatus().leader() != null
                 && context.fabric().view().node(context.self()).isPresent();
         respondToProbe(exchange, ok, "no leader is known, or the state has not been restored yet");
+    }
+
+    private void requireProgress() {
+        if (logStatus().role() == RaftRole.STALLED) {
+            throw unavailable("this manager has stalled, usually because its disk hangs; see its log for details");
+        }
     }
 
     private static void respondToProbe(RestExchange exchange, boolean ok, String errorMessage) {

@@ -4,18 +4,19 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.RemovedNode;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.manager.internal.storage.DataDirectory.ManagerAddresses;
 import io.wgfabric.manager.internal.storage.HostPort;
 import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import java.net.InetSocketAddress;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Tracks the addresses of the other managers. They come from the replicated state. Until all managers are connected,
@@ -44,10 +45,16 @@ final class ManagerAddressBook {
     }
 
     synchronized void update(FabricStateView view, RaftMemberStatus log) {
-        Collection<Node> managers = view.managers();
-        if (managers.isEmpty()) {
+        if (view.managers().isEmpty()) {
             return;
         }
+        // A removed manager is needed until it has lost its vote.
+        Stream<Node> removedVoters = log.voters().stream()
+                .filter(NodeId::isValid)
+                .flatMap(voter -> view.removedNode(new NodeId(voter)).stream())
+                .map(RemovedNode::node);
+        List<Node> managers =
+                Stream.concat(view.managers().stream(), removedVoters).toList();
         managers.forEach(node -> names.put(node.id().text(), node.name().text()));
         ManagerAddresses fromState = ManagerAddresses.of(managers, self);
         boolean allConnected = log.leader() != null && log.connected().containsAll(log.voters());
@@ -80,8 +87,11 @@ final class ManagerAddressBook {
                 .map(id -> names.getOrDefault(id, id))
                 .sorted()
                 .collect(Collectors.joining(", "));
-        if (missing.isEmpty() && !log.voters().isEmpty()) {
-            return "waiting for a majority of the managers to respond";
+        if (log.reachesMajority()) {
+            return missing.isEmpty()
+                    ? "waiting for a majority of the managers to respond"
+                    : "waiting for a leader: a majority of the managers is connected, but not " + missing
+                            + "; if it is running, check the network between the managers";
         }
         String managers = missing.isEmpty() ? "the other managers" : missing;
         String waiting = "waiting for a majority of the managers: trying to reach " + managers;
@@ -90,7 +100,7 @@ final class ManagerAddressBook {
                     + " are connected to the same JGroups cluster";
         }
         String addresses = String.join(", ", new TreeSet<>(known.replication()));
-        return waiting + " at " + addresses
+        return waiting + (addresses.isEmpty() ? "" : " at " + addresses)
                 + "; start them, or pass their new addresses with 'fabric server run --manager HOST'";
     }
 }

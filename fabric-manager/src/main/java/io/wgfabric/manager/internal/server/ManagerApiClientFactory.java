@@ -150,7 +150,8 @@ public final class ManagerApiClientFactory {
         } catch (AccessDeniedException e) {
             throw new IOException(denied, e);
         } catch (JacksonException e) {
-            throw new IOException("data directory " + dataDirectory + " is corrupt; restore it from a backup", e);
+            throw new IOException(
+                    "a file in " + dataDirectory + " is corrupt; use another credential with --context", e);
         }
         if (Files.exists(dataDirectory) && !Files.isExecutable(dataDirectory)) {
             throw new IOException(denied);

@@ -10,7 +10,9 @@ import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.command.Fabric;
 import io.wgfabric.core.internal.command.InternalCommand.UpdateNode;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
+import io.wgfabric.core.internal.log.RaftRole;
 import io.wgfabric.core.internal.manager.LeaderControlLoop;
+import io.wgfabric.core.internal.manager.RaftVoterController;
 import io.wgfabric.core.internal.manager.RejectedRequestAuditor;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
@@ -52,10 +54,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
     /** The interval between DNS lookups of this manager's own host name. The JVM caches results for 30 s. */
     private static final Duration RESOLVE_INTERVAL = Duration.ofSeconds(10);
 
-    /** How long a removed manager waits to be demoted from Raft voter. It then assumes a partition and stops. */
-    private static final Duration DEMOTION_TIMEOUT = Duration.ofSeconds(60);
-
-    /** The time without a leader after which this manager checks whether it was removed. Longer than an election. */
+    /**  The time without a leader after which this manager checks whether it was removed. Longer than an election. */
     private static final Duration LEADERLESS_THRESHOLD = Duration.ofSeconds(5);
 
     /**
@@ -67,6 +66,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
     private static final Logger LOGGER = System.getLogger(ManagerBackgroundTasks.class.getName());
 
     private final RestApiDependencies context;
+    private final RaftVoterController voters;
     private final ServerSettings settings;
     private final ManagerAddressBook addressBook;
     private final SealingKeyUpdater sealingKeyUpdater;
@@ -94,7 +94,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
     private final LogMessageThrottle settingsWarnings = new LogMessageThrottle(System.nanoTime());
     private SortedMap<String, String> hostSettings = Collections.emptySortedMap();
 
-    private @Nullable Long removedAtNanos;
+    private boolean reportedRemoval;
     private @Nullable Long leaderlessSinceNanos;
     private LogMessageThrottle logBackoff = new LogMessageThrottle(0);
     private @Nullable ManagerRemovalDetector removalDetector;
@@ -104,6 +104,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
      */
     ManagerBackgroundTasks(
             RestApiDependencies context,
+            RaftVoterController voters,
             ServerSettings settings,
             AdvertisedAddresses advertised,
             ManagerAddressBook addressBook,
@@ -115,6 +116,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
             Runnable onHalt)
             throws IOException {
         this.context = context;
+        this.voters = voters;
         this.settings = settings;
         this.advertised = advertised;
         ports = WireGuardPorts.of(advertised.endpoints());
@@ -193,7 +195,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
                 if (sinceLastTick.compareTo(Timing.RESPONSE_TIMEOUT) >= 0) {
                     context.presence().recordPause(sinceLastTick);
                 }
-                runAll(controller::tick, () -> context.presence().gossip(fabric.log()));
+                runAll(voters::tick, controller::tick, () -> context.presence().gossip(fabric.log()));
                 if (changes.drainPermits() > 0) {
                     lastChangeNanos = System.nanoTime();
                 }
@@ -289,7 +291,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
         if (now - since < LEADERLESS_THRESHOLD.toNanos()) {
             return;
         }
-        if (logBackoff.isDue(now)) {
+        if (logBackoff.isDue(now) && log.role() != RaftRole.STALLED) {
             LOGGER.log(Level.WARNING, addressBook.describeMissing(log));
         }
         ManagerRemovalDetector detector = removalDetector;
@@ -313,15 +315,13 @@ final class ManagerBackgroundTasks implements AutoCloseable {
 
     /** Stops this manager once it is no longer a Raft voter. Until then, the other managers may need its vote. */
     private void stopOnceDemoted() {
-        long now = System.nanoTime();
-        Long since = removedAtNanos;
-        if (since == null) {
-            since = now;
-            removedAtNanos = since;
-            LOGGER.log(Level.ERROR, "This manager was removed from the cluster and will stop shortly");
+        if (!reportedRemoval) {
+            reportedRemoval = true;
+            LOGGER.log(
+                    Level.ERROR, "This manager was removed from the cluster, and will stop once it has lost its vote");
         }
         RaftMemberStatus log = context.fabric().log().status();
-        if (!log.voters().contains(log.self()) || now - since >= DEMOTION_TIMEOUT.toNanos()) {
+        if (!log.voters().contains(log.self())) {
             stopping = true;
             onRemoval.run();
         }

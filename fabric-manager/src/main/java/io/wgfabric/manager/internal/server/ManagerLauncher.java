@@ -9,6 +9,7 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.command.InternalCommand.JoinNode;
+import io.wgfabric.core.internal.log.UnusableLogException;
 import io.wgfabric.core.internal.manager.ClusterKeyring;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.jgroups.internal.StoppedRaftLog;
@@ -28,6 +29,7 @@ import io.wgfabric.protocol.internal.netmap.SignedNetmap;
 import io.wgfabric.protocol.internal.node.JoinClient;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
+import io.wgfabric.protocol.internal.storage.NodeDataFileName;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
 import io.wgfabric.protocol.internal.system.UnderlayAddressFinder;
 import io.wgfabric.protocol.internal.system.WireGuardPorts;
@@ -101,7 +103,7 @@ final class ManagerLauncher {
         }
     }
 
-    static ManagerServer join(
+    static ManagerServer joinAsLearner(
             Path dataDirectory,
             ServerSettings settings,
             String token,
@@ -115,7 +117,8 @@ final class ManagerLauncher {
             keyFile = enroll(directory, settings, token, managers, endpoints, environment);
         } catch (ControlPlaneException e) {
             // Without a response, the cluster may have admitted this node, so keep the directory for a retry.
-            boolean discard = e.hadNoEffect() && !directory.identityStore().hasJoined();
+            boolean discard = !directory.identityStore().hasJoined()
+                    && !directory.identityStore().directory().exists(NodeDataFileName.PENDING_JOIN);
             cleanUp(directory, null, discard);
             throw e;
         } catch (IOException | RuntimeException e) {
@@ -123,7 +126,7 @@ final class ManagerLauncher {
             cleanUp(directory, null, !directory.identityStore().hasJoined());
             throw e;
         }
-        return resume(directory, settings, endpoints, environment, keyFile, true);
+        return resume(directory, settings, endpoints, environment, keyFile);
     }
 
     /** Joins the cluster with a token, and stores the manager's identity, keys and settings. */
@@ -248,7 +251,7 @@ final class ManagerLauncher {
             cleanUp(directory, null, false);
             throw e;
         }
-        return resume(directory, settings, endpoints, environment, keyFile, false);
+        return resume(directory, settings, endpoints, environment, keyFile);
     }
 
     /** Fails if a manager with a tunnel would advertise an overlay address. */
@@ -332,8 +335,7 @@ final class ManagerLauncher {
             ServerSettings settings,
             NodeEndpoints endpoints,
             ManagerDependencies environment,
-            SealingKeyFile keyFile,
-            boolean awaitVoter)
+            SealingKeyFile keyFile)
             throws IOException {
         FabricStateReplica fabric = null;
         try {
@@ -347,19 +349,11 @@ final class ManagerLauncher {
             if (!epoch.logCreated()) {
                 directory.saveEpoch(epoch.withLog());
             }
-            ManagerServer server = serveWhenCurrent(
+            return serveWhenCurrent(
                     directory, settings, endpoints, addressBook, fabric, environment, keyFile, credentials);
-            if (awaitVoter) {
-                try {
-                    ReplicaCatchUpWaiter.awaitVoter(fabric, identity.node(), environment.progress());
-                } catch (IOException | RuntimeException e) {
-                    server.close();
-                    throw e;
-                }
-            }
-            return server;
         } catch (IOException | RuntimeException e) {
             cleanUp(directory, fabric, false);
+            RecoveryAdvice.explainIfLogIsUnusable(e, directory.root());
             throw e;
         }
     }
@@ -413,9 +407,8 @@ final class ManagerLauncher {
                     + " finish it with 'fabric server recover --data " + directory.root() + " --yes'");
         }
         if (epoch.logCreated() && !directory.hasLog()) {
-            throw new IOException("the Raft log is missing from " + directory.root()
-                    + ", so this manager cannot rejoin safely; remove it with 'fabric node remove'"
-                    + " on another manager, then delete the directory and join with a new token");
+            throw new UnusableLogException(
+                    "the Raft log is missing from " + directory.root() + ", so this manager cannot rejoin safely");
         }
     }
 

@@ -83,9 +83,8 @@ final class ManagerRemovalDetector {
                     removedAt.epoch() > localVersion.get().epoch()
                             ? "the cluster was recovered without this manager (cluster epoch " + removedAt.epoch()
                                     + ", local epoch " + localVersion.get().epoch()
-                                    + "); delete the data directory and rejoin with a new token"
-                            : "this manager was removed from the cluster;"
-                                    + " delete the data directory and rejoin with a new token");
+                                    + "); " + RecoveryAdvice.REJOIN
+                            : "this manager was removed from the cluster; " + RecoveryAdvice.REJOIN);
         }
         if (System.nanoTime() - lastPollNanos >= POLL_INTERVAL.toNanos()) {
             lastPollNanos = System.nanoTime();

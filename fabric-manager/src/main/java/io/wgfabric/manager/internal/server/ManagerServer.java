@@ -6,9 +6,11 @@ import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.TokenIssuer;
+import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.core.internal.manager.ClusterKeyring;
 import io.wgfabric.core.internal.manager.NetmapPublisher;
 import io.wgfabric.core.internal.manager.PresharedKeyIssuer;
+import io.wgfabric.core.internal.manager.RaftVoterController;
 import io.wgfabric.core.internal.manager.RejectedRequestAuditor;
 import io.wgfabric.core.internal.manager.SealingKeyRotation;
 import io.wgfabric.core.internal.manager.SigningKeyRotation;
@@ -52,6 +54,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -67,7 +70,11 @@ public final class ManagerServer implements AutoCloseable {
     private final ServerSettings settings;
     private final IdentityStore node;
     private final LocalApiServer localApi;
+    private final RaftVoterController voters;
     private final Supplier<AgentLauncher> agentLauncher;
+    /** Prints messages also while the JVM shuts down, when the loggers may be closed. */
+    private final Consumer<String> progress;
+
     private final CountDownLatch stopped = new CountDownLatch(1);
     private final AtomicBoolean closing = new AtomicBoolean();
     private final AtomicBoolean removed = new AtomicBoolean();
@@ -77,14 +84,13 @@ public final class ManagerServer implements AutoCloseable {
     private final Deque<AutoCloseable> resources = new ArrayDeque<>();
 
     private ManagerServer(
-            RestApiDependencies context,
-            ServerSettings settings,
-            IdentityStore node,
-            Supplier<AgentLauncher> agentLauncher) {
+            RestApiDependencies context, ServerSettings settings, IdentityStore node, ManagerDependencies environment) {
         this.context = context;
         this.settings = settings;
         this.node = node;
-        this.agentLauncher = agentLauncher;
+        agentLauncher = environment.agentLauncher();
+        progress = environment.progress();
+        voters = new RaftVoterController(context.fabric(), context.fabric().log());
         localApi = new LocalApiServer(new LocalNodeStore(node).apiSocket());
     }
 
@@ -92,7 +98,7 @@ public final class ManagerServer implements AutoCloseable {
     public static ManagerServer init(
             Path dataDirectory, ServerSettings settings, List<Prefix> pools, ManagerDependencies environment)
             throws IOException {
-        return ManagerLauncher.init(dataDirectory, settings, pools, environment);
+        return ManagerLauncher.init(dataDirectory, settings, pools, environment).enablePromotion();
     }
 
     /** Joins a cluster through the managers listed in the token. */
@@ -116,7 +122,26 @@ public final class ManagerServer implements AutoCloseable {
             List<HostPort> managers,
             ManagerDependencies environment)
             throws IOException {
-        return ManagerLauncher.join(dataDirectory, settings, token, managers, environment);
+        ManagerServer server = joinAsLearner(dataDirectory, settings, token, managers, environment)
+                .enablePromotion();
+        try {
+            ReplicaCatchUpWaiter.awaitVoter(server.fabric(), server.context.self(), environment.progress());
+            return server;
+        } catch (IOException | RuntimeException e) {
+            server.close();
+            throw e;
+        }
+    }
+
+    /** Like {@link #join}, but the manager has no vote until it is started again, so stopping it cannot cost a quorum. */
+    public static ManagerServer joinAsLearner(
+            Path dataDirectory,
+            ServerSettings settings,
+            String token,
+            List<HostPort> managers,
+            ManagerDependencies environment)
+            throws IOException {
+        return ManagerLauncher.joinAsLearner(dataDirectory, settings, token, managers, environment);
     }
 
     /** Restarts an existing manager with the given settings, which are persisted. */
@@ -132,7 +157,13 @@ public final class ManagerServer implements AutoCloseable {
     public static ManagerServer run(
             Path dataDirectory, ServerSettings settings, List<HostPort> managers, ManagerDependencies environment)
             throws IOException {
-        return ManagerLauncher.run(dataDirectory, settings, managers, environment);
+        return ManagerLauncher.run(dataDirectory, settings, managers, environment)
+                .enablePromotion();
+    }
+
+    private ManagerServer enablePromotion() {
+        voters.enablePromotion();
+        return this;
     }
 
     /** Changes the passphrase of a stopped manager. A null passphrase leaves its secret files unencrypted. */
@@ -221,7 +252,7 @@ public final class ManagerServer implements AutoCloseable {
                 new CredentialUseTracker(),
                 FlowStore.attach(fabric, directory.flowDirectory(), settings.flowLogBytes()),
                 new ExportStatus(fabric.clock()));
-        ManagerServer server = new ManagerServer(context, settings, node, environment.agentLauncher());
+        ManagerServer server = new ManagerServer(context, settings, node, environment);
         server.resources.addFirst(context.flows());
         try {
             // Not earlier: a key file that does not belong to the cluster must not encrypt anything.
@@ -263,6 +294,7 @@ public final class ManagerServer implements AutoCloseable {
         resources.addFirst(environment.frontend().serve(service, keyManager, trust, settings));
         ManagerBackgroundTasks tasks = new ManagerBackgroundTasks(
                 context,
+                voters,
                 settings,
                 advertised,
                 addressBook,
@@ -349,6 +381,12 @@ public final class ManagerServer implements AutoCloseable {
         return removed.get();
     }
 
+    /** Returns whether the cluster has a quorum now, and loses it if this manager stops. */
+    private boolean isNeededForQuorum() {
+        RaftMemberStatus log = context.fabric().log().status();
+        return log.voters().size() > 1 && log.reachesMajority() && !log.reachesMajorityWithout(log.self());
+    }
+
     /** Returns the failure that halted this server, such as a disk error, if any. */
     public @Nullable Throwable haltCause() {
         return haltCause;
@@ -358,6 +396,10 @@ public final class ManagerServer implements AutoCloseable {
     @Override
     public void close() {
         if (closing.compareAndSet(false, true)) {
+            if (isNeededForQuorum()) {
+                progress.accept(
+                        "Warning: the other managers have no quorum without this one, so the cluster rejects changes until it runs again. To retire a manager, run 'fabric node remove' before you stop it.");
+            }
             closeResources();
             if (removed.get()) {
                 tearDownInterfaces();

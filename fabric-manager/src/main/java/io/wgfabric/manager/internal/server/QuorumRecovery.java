@@ -65,6 +65,8 @@ public final class QuorumRecovery implements AutoCloseable {
      *
      * @param epoch the new epoch
      * @param revision the revision from which the state continues
+     * @param position the end of the log, by which the surviving managers are compared
+     * @param isOldCopy whether another manager has proved that the log lacks committed changes
      * @param dropped the names and IDs of the managers to remove
      * @param wasVoter whether this manager was a voter; a learner may be far behind
      * @param inProgress whether an earlier recovery was started but not finished
@@ -76,6 +78,8 @@ public final class QuorumRecovery implements AutoCloseable {
             NodeId node,
             long epoch,
             Revision revision,
+            StoppedRaftLog.Position position,
+            boolean isOldCopy,
             List<String> dropped,
             boolean wasVoter,
             boolean inProgress,
@@ -95,16 +99,18 @@ public final class QuorumRecovery implements AutoCloseable {
         identity = directory.identityStore().identity();
         if (!directory.hasLog()) {
             throw new IOException(
-                    "the Raft log is missing on this manager; recover on another manager or restore a backup");
+                    "the Raft log is missing on this manager; recover on another manager, or restore a backup if none is left");
         }
         OfflineStateLoader replay = new OfflineStateLoader();
         boolean voter;
+        StoppedRaftLog.Position position;
         try (StoppedRaftLog log = openStoppedLog(directory, identity)) {
             log.replay(replay);
+            position = log.position();
             voter = log.voters().contains(identity.node().text());
         }
         storedView = replay.view();
-        plan = plan(directory.epoch(), storedView, identity.node(), voter);
+        plan = plan(directory, storedView, identity.node(), voter, position);
     }
 
     /** Reads a stopped manager's state and plans the recovery, without changing anything. */
@@ -126,12 +132,14 @@ public final class QuorumRecovery implements AutoCloseable {
                 identity.node().text());
     }
 
-    private static RecoveryPlan plan(EpochState epoch, FabricStateView view, NodeId self, boolean voter)
+    private static RecoveryPlan plan(
+            DataDirectory directory, FabricStateView view, NodeId self, boolean voter, StoppedRaftLog.Position position)
             throws IOException {
+        EpochState epoch = directory.epoch();
         Node node = view.node(self)
                 .filter(candidate -> candidate.isManager() && candidate.isActive())
                 .orElseThrow(() -> new IOException("this node is not an active manager as of revision "
-                        + view.revision() + "; recover on another manager or restore a backup"));
+                        + view.revision() + "; recover on another manager, or restore a backup if none is left"));
         boolean inProgress = epoch.pendingRecovery() != null;
         List<Node> others = view.managers().stream()
                 .filter(other -> !other.id().equals(self))
@@ -144,6 +152,8 @@ public final class QuorumRecovery implements AutoCloseable {
                         ? epoch.number()
                         : Math.max(epoch.number(), view.stateVersion().epoch()) + 1,
                 view.revision(),
+                position,
+                DataDirectory.isOldCopy(directory.root()),
                 others.stream()
                         .map(other -> other.name() + " (" + other.id() + ")")
                         .toList(),

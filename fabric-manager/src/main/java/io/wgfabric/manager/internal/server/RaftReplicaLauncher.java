@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.manager.internal.storage.DataDirectory;
@@ -13,13 +14,15 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.InstantSource;
 import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Starts a manager's Raft replica. It keeps the replica's trusted CAs and peer addresses in sync with the cluster
  * state.
  */
 final class RaftReplicaLauncher {
-    private final ReplicationAuthorizer authorizer = new ReplicationAuthorizer();
+    private final ReplicationAuthorizer authorizer = new ReplicationAuthorizer(this::currentView);
+    private volatile @Nullable FabricStateReplica replica;
     private final ClusterId cluster;
     private final NodeId self;
     private final ManagerCredentials credentials;
@@ -42,7 +45,7 @@ final class RaftReplicaLauncher {
         ClusterTrustManager managerTrust = new ClusterTrustManager(
                 credentials::trustBundle,
                 cluster,
-                authorizer,
+                identity -> identity.role() == NodeRole.MGMT,
                 () -> requireNonNull(clock.get()).instant());
         ReplicatedLogFactory.LogConfig config = new ReplicatedLogFactory.LogConfig(
                 cluster,
@@ -54,21 +57,27 @@ final class RaftReplicaLauncher {
                         settings.replicationAddress().port()),
                 directory.raftDirectory(),
                 addressBook::replicationAddresses,
-                credentials.sslContext(managerTrust),
+                () -> credentials.sslContext(managerTrust),
                 new CertificateNodeIdResolver(cluster, credentials::trustBundle),
-                authorizer::isAllowed,
+                authorizer::accessOf,
                 authorizer::isAllowedSource);
         addressBook.setSharedChannel(!environment.logFactory().usesReplicationPort());
         FabricStateReplica fabric = FabricStateReplica.open(
                 environment.logFactory().open(config), environment.clock(), environment.featureLevel());
+        replica = fabric;
         clock.set(fabric.clock());
         update(fabric, fabric.view());
         var unused = fabric.watch(view -> update(fabric, view));
         return fabric;
     }
 
+    private @Nullable FabricStateView currentView() {
+        FabricStateReplica current = replica;
+        return current == null ? null : current.view();
+    }
+
     private void update(FabricStateReplica fabric, FabricStateView view) {
-        authorizer.update(fabric.log(), view);
+
         credentials.updateTrustBundle(view);
         addressBook.update(view, fabric.log().status());
     }

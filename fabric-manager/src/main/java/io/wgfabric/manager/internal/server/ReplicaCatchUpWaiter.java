@@ -3,6 +3,7 @@ package io.wgfabric.manager.internal.server;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.core.internal.log.RaftRole;
+import io.wgfabric.core.internal.manager.RaftVoterController;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.protocol.internal.system.LogMessageThrottle;
 import java.io.IOException;
@@ -45,10 +46,18 @@ final class ReplicaCatchUpWaiter {
         QuorumReadCondition read = new QuorumReadCondition(fabric);
         Supplier<String> message =
                 () -> addressBook.describeMissing(fabric.log().status());
-        awaitCondition(fabric, read, removalDetector, renewal, message, progress);
-        if (!isMember(fabric, self)) {
-            throw new IOException(
-                    "this manager was removed from the cluster; delete the data directory and rejoin with a new token");
+        // The other managers may need the vote of a removed one in order to take that vote away.
+        RaftVoterController voters = new RaftVoterController(fabric, fabric.log());
+        BooleanSupplier isSettled = () -> {
+            if (!fabric.view().isRemovedManager(self)) {
+                return read.getAsBoolean() && fabric.view().node(self).isPresent();
+            }
+            voters.tick();
+            return !fabric.log().status().voters().contains(self.text());
+        };
+        awaitCondition(fabric, isSettled, removalDetector, renewal, message, progress);
+        if (fabric.view().isRemovedManager(self)) {
+            throw new IOException("this manager was removed from the cluster; " + RecoveryAdvice.REJOIN);
         }
         long startNanos = System.nanoTime();
         while (fabric.clock().clusterTime().isEmpty()
@@ -71,11 +80,6 @@ final class ReplicaCatchUpWaiter {
         }
     }
 
-    private static boolean isMember(FabricStateReplica fabric, NodeId self) {
-        FabricStateView view = fabric.view();
-        return view.cluster().isPresent() && view.node(self).isPresent();
-    }
-
     /** A wait condition that becomes true once a quorum read succeeds. Failed reads are retried. */
     private static final class QuorumReadCondition implements BooleanSupplier {
         private final FabricStateReplica fabric;
@@ -89,8 +93,7 @@ final class ReplicaCatchUpWaiter {
         @Override
         public boolean getAsBoolean() {
             try {
-                return pendingRead.getNow(null) != null
-                        && fabric.view().cluster().isPresent();
+                return pendingRead.getNow(null) != null;
             } catch (CompletionException e) {
                 pendingRead = fabric.freshView().toCompletableFuture();
                 return false;
@@ -110,7 +113,8 @@ final class ReplicaCatchUpWaiter {
         long lastRenewalNanos = System.nanoTime();
         while (!condition.getAsBoolean()) {
             requireRunning(fabric);
-            if (removalDetector != null) {
+            // While this manager follows a leader, its own log tells it when it can stop.
+            if (removalDetector != null && fabric.log().status().leader() == null) {
                 removalDetector.check();
             }
             if (System.nanoTime() - lastRenewalNanos >= RENEWAL_INTERVAL.toNanos()) {

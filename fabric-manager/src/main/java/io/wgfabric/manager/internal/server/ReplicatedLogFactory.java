@@ -2,6 +2,7 @@ package io.wgfabric.manager.internal.server;
 
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.core.internal.log.MemberAccess;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.jgroups.internal.JGroupsReplicatedLog;
 import io.wgfabric.jgroups.internal.transport.ChannelNetwork;
@@ -32,9 +33,9 @@ public interface ReplicatedLogFactory {
      *
      * @param epoch the cluster epoch; managers in other epochs are not connected
      * @param managers the known replication addresses of the other managers
-     * @param tls presents this manager's certificate and accepts only managers
+     * @param tls creates a context that presents this manager's certificate and accepts only managers
      * @param identities maps a certificate chain to the manager that it currently identifies
-     * @param memberFilter tests whether the current state allows the manager with this ID to connect
+     * @param memberAccess tells what the current state allows the manager with this ID to do
      * @param sourceFilter tests whether managers may connect from an address
      */
     record LogConfig(
@@ -45,9 +46,9 @@ public interface ReplicatedLogFactory {
             InetSocketAddress advertised,
             Path directory,
             Supplier<List<InetSocketAddress>> managers,
-            SSLContext tls,
+            Supplier<SSLContext> tls,
             Function<X509Certificate[], Optional<String>> identities,
-            Predicate<String> memberFilter,
+            Function<String, MemberAccess> memberAccess,
             Predicate<InetAddress> sourceFilter) {}
 
     /** Opens a log without starting it. */
@@ -106,7 +107,7 @@ public interface ReplicatedLogFactory {
                 .epoch(config.epoch())
                 .network(new TcpNetwork(config.bind(), config.advertised(), config.managers()))
                 .tls(config.tls(), config.identities())
-                .allowedMembers(config.memberFilter())
+                .memberAccess(config.memberAccess())
                 .allowedSources(config.sourceFilter());
         Long snapshotBytes = Long.getLong(SNAPSHOT_BYTES_PROPERTY);
         return snapshotBytes == null ? builder : builder.snapshotEvery(snapshotBytes);

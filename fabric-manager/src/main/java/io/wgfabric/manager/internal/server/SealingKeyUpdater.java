@@ -86,7 +86,7 @@ final class SealingKeyUpdater {
         byte[] newKey = SealingKeyRotation.unwrap(view, self, file.managerKey());
         if (newKey == null) {
             throw new CryptoException("this manager's sealing key cannot decrypt the cluster secrets;"
-                    + " restore the key file or rejoin the cluster");
+                    + " put this manager's own key file back");
         }
         try {
             if (!SealingKeyRotation.unsealsAll(view, newKey)) {

@@ -190,7 +190,7 @@ public final class DataDirectory implements AutoCloseable {
                 || (identityStore().hasJoined() && !logExists);
         if (admitted && logExists) {
             throw new IOException(root.resolve(SETTINGS) + " is missing, but " + root
-                    + " contains other manager data; restore the file from a backup, or choose another directory");
+                    + " contains other manager data; put that file back, or choose another directory");
         }
         boolean hasLeftovers = logExists || Files.exists(root.resolve(NODE)) || Files.exists(root.resolve(SEALING_KEY));
         if (!admitted && hasLeftovers) {
@@ -234,6 +234,11 @@ public final class DataDirectory implements AutoCloseable {
         Path directory = root.resolve(RAFT);
         AtomicFiles.createDirectory(directory);
         return directory;
+    }
+
+    /** Returns whether another manager has proved that the directory is an old copy. */
+    public static boolean isOldCopy(Path root) {
+        return StoppedRaftLog.isOldCopy(root.resolve(RAFT));
     }
 
     /** Returns the directory of the flow history, which exists only if flow logs have been on. */
@@ -384,7 +389,9 @@ public final class DataDirectory implements AutoCloseable {
         try {
             return Json.mapper().readValue(Files.readAllBytes(root.resolve(name)), type);
         } catch (JacksonException e) {
-            throw new IOException(root.resolve(name) + " is corrupt; restore it from a backup", e);
+            throw new IOException(
+                    root.resolve(name) + " is corrupt; repair that file, and leave the rest of the directory as it is",
+                    e);
         } catch (AccessDeniedException e) {
             throw new IOException(
                     "cannot read " + root.resolve(name) + ": permission denied; run this command as the file's owner",

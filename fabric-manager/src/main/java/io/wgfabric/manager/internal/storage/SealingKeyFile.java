@@ -118,7 +118,8 @@ public final class SealingKeyFile {
             String reason = e instanceof CryptoException
                     ? file + ": " + e.getMessage()
                     : file + " is not a valid sealing key file (the key that encrypts cluster secrets)";
-            throw new IOException(reason + (reason.contains("passphrase") ? "" : "; restore it from a backup"), e);
+            throw new IOException(
+                    reason + (reason.contains("passphrase") ? "" : "; put this manager's own key file back"), e);
         } finally {
             Arrays.fill(bytes, (byte) 0);
         }
@@ -136,8 +137,8 @@ public final class SealingKeyFile {
             return Files.readAllBytes(file);
         } catch (NoSuchFileException e) {
             throw new IOException(
-                    "sealing key file " + file + " not found; restore the file, specify its path with --sealing-key,"
-                            + " or rejoin with a new data directory",
+                    "sealing key file " + file
+                            + " not found; put the file back, or specify its path with --sealing-key",
                     e);
         } catch (AccessDeniedException e) {
             throw new IOException(

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.node.TrafficStats;
@@ -182,6 +183,7 @@ class OperatorApiTest extends ManagerTestBase {
             // In a real cluster, the Raft member ID is the node ID.
             String self = manager.context.self().text();
             TreeSet<String> voters = new TreeSet<>(others);
+            voters.removeIf(voter -> manager.view().isRemovedManager(new NodeId(voter)));
             voters.add(self);
             Set<String> connected = new TreeSet<>(reachable);
             connected.add(self);
@@ -212,6 +214,14 @@ class OperatorApiTest extends ManagerTestBase {
         assertEquals(3, manager.view().nodes().size());
         assertStatus(204, manager.operatorClient().send("DELETE", "/v1/nodes/m3"));
         assertStatus(404, manager.operatorClient().send("DELETE", "/v1/nodes/" + third));
+    }
+
+    @Test
+    void rejectsRemovalOfTheOnlyVoter() throws Exception {
+        manager.join("m2", NodeRole.MGMT);
+        fakeVoters(List.of(), Set.of());
+
+        assertProblem("quorum-at-risk", manager.operatorClient().send("DELETE", "/v1/nodes/m1"));
     }
 
     @Test

@@ -6,6 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.agent.internal.membership.CertificateRenewer;
+import io.wgfabric.agent.internal.membership.NodeClientFactory;
+import io.wgfabric.agent.internal.netmap.NetmapReceiver;
+import io.wgfabric.agent.internal.netmap.VerifiedNetmapStore;
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
@@ -20,15 +24,22 @@ import io.wgfabric.core.internal.state.model.FabricState;
 import io.wgfabric.manager.internal.storage.PassphraseProvider;
 import io.wgfabric.manager.internal.storage.SealingKeyFile;
 import io.wgfabric.manager.internal.storage.ServerSettings;
+import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
+import io.wgfabric.protocol.internal.client.NetmapStreamClient;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
 import io.wgfabric.protocol.internal.crypto.SecretCipher;
 import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.NetmapVerifier;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
+import io.wgfabric.protocol.internal.storage.IdentityStore;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
@@ -107,12 +118,28 @@ class BackupRestorerTest extends ClusterTestBase {
         assertEquals(2, latest.epoch());
         assertEquals(List.of("127.0.0.1:" + oldSettings.port()), latest.managerApis());
         assertThrows(CryptoException.class, () -> peer.restarted().acceptNetmap(oldEpochNetmap));
-        ControlPlaneException error = assertThrows(ControlPlaneException.class, postBackupPeer::awaitNetmap);
-        assertEquals("node-removed", error.slug(), "a node that joined after the backup should be treated as removed");
+        ControlPlaneException error = assertThrows(ControlPlaneException.class, postBackupPeer::fetchNetmap);
+        assertEquals("node-unrecognized", error.slug(), "a node that joined after the backup has no tombstone");
         assertEquals(2, error.asOf().epoch());
+        assertOnlyAWorkloadGivesUp(postBackupPeer.store());
         ManagerServer newManager = cluster.joinManager("m4", restored);
         assertEquals(2, newManager.fabric().log().status().voters().size());
         assertEquals(2, view(newManager).stateVersion().epoch());
+    }
+
+    private static void assertOnlyAWorkloadGivesUp(LocalNodeStore store) throws IOException {
+        IdentityStore.Identity identity = store.identity();
+        InstantSource clock = InstantSource.system();
+        var verifier = new NetmapVerifier(identity.cluster(), store.identityStore()::trustedCas, clock);
+        var netmaps = new VerifiedNetmapStore(store, identity.node(), verifier);
+        try (ControlPlaneClient client = NodeClientFactory.of(store);
+                var receiver = new NetmapReceiver(
+                        identity, netmaps, client, new CertificateRenewer(store, client, clock), () -> {})) {
+            receiver.start();
+            await().during(Duration.ofSeconds(2)).until(() -> receiver.removalReason() == null);
+            receiver.setReplaceable();
+            await().until(() -> NetmapStreamClient.LOST_IN_RESTORE.equals(receiver.removalReason()));
+        }
     }
 
     /**

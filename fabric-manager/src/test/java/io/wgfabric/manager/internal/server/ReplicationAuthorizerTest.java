@@ -26,21 +26,15 @@ import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.core.internal.crypto.ManagerEncryptionKey;
 import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
-import io.wgfabric.core.internal.log.RaftMemberStatus;
-import io.wgfabric.core.internal.log.RaftRole;
-import io.wgfabric.core.internal.log.ReplicatedLog;
+import io.wgfabric.core.internal.log.MemberAccess;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
-import io.wgfabric.protocol.internal.crypto.NodeIdentity;
-import java.lang.reflect.Proxy;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Collections;
 import java.util.List;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -52,6 +46,7 @@ class ReplicationAuthorizerTest {
 
     private final FabricStateReplica fabric =
             FabricStateReplica.open(new InMemoryReplicatedLog(), InstantSource.system());
+    private final ReplicationAuthorizer authorizer = new ReplicationAuthorizer(fabric::view);
     private int requests;
 
     @BeforeEach
@@ -121,25 +116,8 @@ class ReplicationAuthorizerTest {
                 .array());
     }
 
-    private static ReplicatedLog fakeLog(RaftRole role) {
-        RaftMemberStatus status = new RaftMemberStatus("x", role, null, 1, 1, 0, 0, new TreeSet<>(), Set.of());
-        return (ReplicatedLog) Proxy.newProxyInstance(
-                ReplicationAuthorizerTest.class.getClassLoader(),
-                new Class<?>[] {ReplicatedLog.class},
-                (proxy, method, arguments) -> status);
-    }
-
-    private ReplicationAuthorizer newAuthorizer(RaftRole role) {
-        ReplicationAuthorizer authorizer = new ReplicationAuthorizer();
-        authorizer.update(fakeLog(role), fabric.view());
-        return authorizer;
-    }
-
-    private static void assertAllowed(boolean expected, ReplicationAuthorizer authorizer, int manager) {
-        NodeId id = NodeId.of(manager);
-        assertEquals(expected, authorizer.test(new NodeIdentity(CLUSTER, NodeRole.MGMT, id)));
-        assertEquals(expected, authorizer.isAllowed(id.text()));
-        assertFalse(authorizer.test(new NodeIdentity(CLUSTER, NodeRole.PEER, id)));
+    private MemberAccess accessOf(int manager) {
+        return authorizer.accessOf(NodeId.of(manager).text());
     }
 
     /** Verifies that peers may not connect to a manager's Raft port. Their tunnels make the port reachable. */
@@ -147,13 +125,12 @@ class ReplicationAuthorizerTest {
     void deniesPeerOverlayAddresses() throws Exception {
         joinPeer(11, null);
         joinPeer(12, Address.parse("10.0.200.7"));
-        ReplicationAuthorizer authorizer = newAuthorizer(RaftRole.LEADER);
 
         assertTrue(authorizer.isAllowedSource(overlayAddress(2)));
         assertFalse(authorizer.isAllowedSource(overlayAddress(11)));
         assertFalse(authorizer.isAllowedSource(overlayAddress(12)));
         assertTrue(
-                new ReplicationAuthorizer().isAllowedSource(overlayAddress(11)),
+                new ReplicationAuthorizer(() -> null).isAllowedSource(overlayAddress(11)),
                 "all sources should be allowed before the state is loaded");
         assertTrue(authorizer.isAllowedSource(InetAddress.getByName("192.0.2.1")));
         assertTrue(
@@ -169,9 +146,7 @@ class ReplicationAuthorizerTest {
                                 "m:7800",
                                 1,
                                 ManagerEncryptionKey.generate().publicKey())));
-        assertTrue(
-                newAuthorizer(RaftRole.LEADER).isAllowedSource(overlayAddress(12)),
-                "a manager's underlay address should be allowed");
+        assertTrue(authorizer.isAllowedSource(overlayAddress(12)), "a manager's underlay address should be allowed");
     }
 
     private void joinPeer(int number, @Nullable Address address) {
@@ -206,24 +181,22 @@ class ReplicationAuthorizerTest {
 
     @Test
     @Tag("slow")
-    void deniesRemovedManagerEvenRightAfterStartup() {
+    void deniesOnlyAManagerWithATombstone() {
         submit(new Command.RemoveNode(NodeId.of(3), "test"));
-        ReplicationAuthorizer follower = newAuthorizer(RaftRole.FOLLOWER);
-        assertAllowed(true, follower, 1);
-        assertAllowed(false, follower, 3);
-        assertAllowed(true, follower, 9); // the local state may be stale, so this manager may have joined since
-        assertAllowed(false, newAuthorizer(RaftRole.LEADER), 9);
-        assertTrue(
-                new ReplicationAuthorizer().isAllowed(NodeId.of(1).text()),
-                "any manager should be allowed before the state is loaded");
-        assertFalse(follower.isAllowed("invalid ID"));
+        assertEquals(MemberAccess.ALLOWED, accessOf(1));
+        assertEquals(MemberAccess.DENIED, accessOf(3));
+        assertEquals(MemberAccess.UNKNOWN, accessOf(9));
+        assertEquals(
+                MemberAccess.UNKNOWN,
+                new ReplicationAuthorizer(() -> null).accessOf(NodeId.of(1).text()));
+        assertEquals(MemberAccess.DENIED, authorizer.accessOf("invalid ID"));
     }
 
     @Test
     void deniesQuarantinedManagerUntilReleased() {
         submit(new Command.QuarantineNode(NodeId.of(2), "test"));
-        assertAllowed(false, newAuthorizer(RaftRole.FOLLOWER), 2);
+        assertEquals(MemberAccess.DENIED, accessOf(2));
         submit(new Command.ReleaseNode(NodeId.of(2)));
-        assertAllowed(true, newAuthorizer(RaftRole.FOLLOWER), 2);
+        assertEquals(MemberAccess.ALLOWED, accessOf(2));
     }
 }

@@ -55,7 +55,7 @@ public final class FaultInjectingLog implements ReplicatedLog {
     /** Simulates a lasting loss of Raft quorum. Requests fail until {@link #restoreQuorum} is called. */
     public void loseQuorum(String message) {
         loseLeader();
-        failure = ReplicatedLogException.noQuorum(message);
+        failure = ReplicatedLogException.majorityUnreachable(message);
     }
 
     public void restoreQuorum() {

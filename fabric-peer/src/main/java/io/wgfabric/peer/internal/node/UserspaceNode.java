@@ -165,11 +165,16 @@ public final class UserspaceNode implements Closeable {
         rejoiner.start();
     }
 
+    private boolean awaitRejoin() throws InterruptedException {
+        agent().setReplaceable();
+        return agent().awaitRemoval().isPresent()
+                && agent().rejoinClient().isPresent()
+                && netstack.closeReason().isEmpty();
+    }
+
     private void rejoinUntilClosed(Path idTokenFile, NodeName name, List<String> managers) {
         try {
-            while (agent().awaitRemoval().isPresent()
-                    && agent().rejoinClient().isPresent()
-                    && netstack.closeReason().isEmpty()) {
+            while (awaitRejoin()) {
                 EnrollmentClient client = agent().rejoinClient().orElseThrow().preferring(managers);
                 localApi.close();
                 agent().close();

@@ -1,5 +1,6 @@
 package io.wgfabric.protocol.internal.client;
 
+import io.wgfabric.api.ApiProblemType;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.protocol.internal.Timing;
@@ -32,6 +33,9 @@ import tools.jackson.core.JacksonException;
 public final class NetmapStreamClient implements AutoCloseable {
     /** The start of the line with which a manager opens the stream. */
     private static final String TIMING_PREFIX = "{\"timing\":";
+
+    /** Why a workload gives up a node of which a restored cluster has no record. */
+    public static final String LOST_IN_RESTORE = "the cluster was restored from a backup that predates this node";
 
     private static final Duration MIN_WATCHDOG_DELAY = Duration.ofMillis(500);
 
@@ -147,7 +151,7 @@ public final class NetmapStreamClient implements AutoCloseable {
                 read(stream, backoff);
             } catch (ControlPlaneException e) {
                 failure = e;
-                if (e.isRejection()) {
+                if (e.isRejection() || e.is(ApiProblemType.NODE_UNRECOGNIZED)) {
                     listener.onRejected(e.slug(), String.valueOf(e.getMessage()), e.asOf());
                 } else {
                     String message = "Cannot open a watch stream to any manager to receive configuration updates: {0}";
@@ -257,10 +261,12 @@ public final class NetmapStreamClient implements AutoCloseable {
 
     /**
      * Returns whether the reason for a removal says that the node was offline for too long. That includes a removal so
-     * long ago that the managers have forgotten its cause.
+     * long ago that the managers have forgotten its cause, and a node that was lost in a restore.
      */
     public static boolean isRemovalAfterOutage(String reason) {
-        return reason.matches("(node \\S+ is no longer a member of this cluster: removed: )?ephemeral node offline .*")
+        return reason.equals(LOST_IN_RESTORE)
+                || reason.matches(
+                        "(node \\S+ is no longer a member of this cluster: removed: )?ephemeral node offline .*")
                 || reason.matches("node \\S+ is no longer a member of this cluster;.*");
     }
 

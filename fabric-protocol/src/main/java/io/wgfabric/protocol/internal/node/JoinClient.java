@@ -135,6 +135,7 @@ public final class JoinClient {
             UdpPortAvailabilityChecker.requireFreeWireGuard(options.mainPort(), options.sparePort());
         }
         RequestId recordedId = null;
+        boolean isResumed = store.isJoining();
         try {
             RequestId request = store.beginJoin(sha256(options.token()));
             recordedId =
@@ -149,9 +150,9 @@ public final class JoinClient {
                     recordedId);
             return response;
         } catch (ControlPlaneException e) {
-            // Without a response the node may have been admitted. Keep the files so that rerunning the command resumes
-            // the join.
-            if (e.hadNoEffect()) {
+            // Without a response to this or an earlier attempt, the node may have been admitted. Keep the files so that
+            // rerunning the command resumes the join.
+            if (isResumed ? e.isRejection() : e.hadNoEffect()) {
                 erase(store);
             }
             throw recordedId == null ? e : e.withRequestId(recordedId);

@@ -58,8 +58,7 @@ public final class IdentityStore {
      * if a release cannot read the files of the previous one; a change to the replicated state needs a feature level.
      */
     private record Format(int version) {
-        static final int FIRST_RELEASED = 2;
-        static final Format CURRENT = new Format(FIRST_RELEASED);
+        static final Format CURRENT = new Format(2);
     }
 
     private final NodeDataDirectory directory;
@@ -106,14 +105,11 @@ public final class IdentityStore {
         if (!hasJoined()) {
             return;
         }
-        int version = directory.exists(NodeDataFileName.FORMAT)
-                ? directory.read(NodeDataFileName.FORMAT, Format.class).version()
-                : 0;
-        if (version < Format.FIRST_RELEASED) {
-            throw new IOException(
-                    directory.path() + " was written by an unreleased build, whose data cannot be converted; delete the"
-                            + " data directory, then create or join a cluster again");
+        if (!directory.exists(NodeDataFileName.FORMAT)) {
+            throw new IOException(directory.resolve(NodeDataFileName.FORMAT)
+                    + " is missing; if the data directory was copied, copy all of it");
         }
+        int version = directory.read(NodeDataFileName.FORMAT, Format.class).version();
         if (version != Format.CURRENT.version()) {
             throw new IOException(
                     directory.path() + " has format version " + version + ", but this software reads version "

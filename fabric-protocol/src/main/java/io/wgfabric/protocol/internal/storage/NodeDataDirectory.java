@@ -29,6 +29,7 @@ public sealed class NodeDataDirectory permits InMemoryDataDirectory {
 
     private final Path path;
     private final SecretFileCipher cipher;
+    private final BoundedDiskWriter writer = new BoundedDiskWriter(BoundedDiskWriter.TIMEOUT);
 
     public NodeDataDirectory(Path path) {
         this(path, SecretFileCipher.withoutKey(path));
@@ -89,11 +90,13 @@ public sealed class NodeDataDirectory permits InMemoryDataDirectory {
     }
 
     public void writeBytes(NodeDataFileName file, byte[] bytes) throws IOException {
-        if (SECRET_FILES.contains(file)) {
-            cipher.write(resolve(file), bytes);
-        } else {
-            AtomicFiles.write(resolve(file), bytes, resolve(NodeDataFileName.IDENTITY));
-        }
+        writer.run(resolve(file), () -> {
+            if (SECRET_FILES.contains(file)) {
+                cipher.write(resolve(file), bytes);
+            } else {
+                AtomicFiles.write(resolve(file), bytes, resolve(NodeDataFileName.IDENTITY));
+            }
+        });
     }
 
     public void write(NodeDataFileName file, Object value) throws IOException {
@@ -102,7 +105,10 @@ public sealed class NodeDataDirectory permits InMemoryDataDirectory {
 
     /** Replaces the content of a file without secrets from an offset on. Unlike the other writes, it is not atomic. */
     public void replaceTail(NodeDataFileName file, long offset, byte[] tail) throws IOException {
-        ByteBuffer bytes = ByteBuffer.wrap(tail);
+        writer.run(resolve(file), () -> writeTail(file, offset, ByteBuffer.wrap(tail)));
+    }
+
+    private void writeTail(NodeDataFileName file, long offset, ByteBuffer bytes) throws IOException {
         try (var channel = FileChannel.open(resolve(file), StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS)) {
             channel.truncate(offset);
             channel.position(offset);
@@ -116,7 +122,7 @@ public sealed class NodeDataDirectory permits InMemoryDataDirectory {
     }
 
     public void delete(NodeDataFileName file) throws IOException {
-        Files.deleteIfExists(resolve(file));
+        writer.run(resolve(file), () -> Files.deleteIfExists(resolve(file)));
     }
 
     /** Deletes all of the node's files and keeps the directory. */
@@ -145,7 +151,8 @@ public sealed class NodeDataDirectory permits InMemoryDataDirectory {
 
     public IOException corruptFile(NodeDataFileName file, Exception cause) {
         return new IOException(
-                resolve(file) + " is corrupt; restore it from a backup, or delete the data directory and join again",
+                resolve(file)
+                        + " is corrupt; put a copy of that file back, or move the data directory aside and join again",
                 cause);
     }
 }

@@ -90,10 +90,7 @@ public final class SecretFileCipher {
             byte[] sealed = Base64.getDecoder().decode(Arrays.copyOfRange(bytes, HEADER.length(), bytes.length));
             return cipher.apply(file).unseal(PURPOSE, Bytes.of(sealed));
         } catch (CryptoException | IllegalArgumentException e) {
-            throw new IOException(
-                    "cannot decrypt " + file
-                            + "; restore this manager's own sealing.key, or rejoin with a new data directory",
-                    e);
+            throw new IOException("cannot decrypt " + file + "; put this manager's own sealing.key back", e);
         }
     }
 

@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
 
 /** Runs one member of the replicated log for benchmarks, with mutual TLS and a counter as state machine. */
 public final class RaftBenchmarkNodeMain {
@@ -76,10 +77,11 @@ public final class RaftBenchmarkNodeMain {
                 && config.keyDirectory().resolve("created").toFile().createNewFile()) {
             StoppedRaftLog.create(config.dataDirectory(), CLUSTER, config.id(), null);
         }
+        SSLContext context = BenchmarkCertificateAuthority.sslContext(config.keyDirectory(), config.id());
         return JGroupsReplicatedLog.builder(config.dataDirectory(), CLUSTER, config.id())
                 .network(new TcpNetwork(config.bindAddress(), config.bindAddress(), config::peers))
                 .tls(
-                        BenchmarkCertificateAuthority.sslContext(config.keyDirectory(), config.id()),
+                        () -> context,
                         chain -> Optional.of(
                                 chain[0].getSubjectX500Principal().getName().substring("CN=".length())))
                 .build();

@@ -72,6 +72,10 @@ public class LocalTestHost extends TestHost {
         wrapper = List.copyOf(command);
     }
 
+    public final List<String> wrapper() {
+        return wrapper;
+    }
+
     /** Wraps a command so that it is exec'd inside this machine. */
     protected List<String> wrapCommand(List<String> command) {
         return ExternalCommandRunner.args("env", "FABRIC_DATA=" + dataDirectory(), command);

@@ -358,6 +358,18 @@ public final class NamespaceNetwork extends TestNetwork {
         host.setAddress(newAddress);
     }
 
+    /** Gives each of two hosts on a bridge the address of the other, and announces that to their neighbors. */
+    public void swapAddresses(NamespaceTestHost first, NamespaceTestHost second) {
+        Address firstAddress = first.address();
+        changeAddress(first, second.address());
+        changeAddress(second, firstAddress);
+        for (NamespaceTestHost host : List.of(first, second)) {
+            host.sh("echo 1 >/proc/sys/net/ipv4/conf/eth0/arp_notify");
+            host.disconnect();
+            host.reconnect();
+        }
+    }
+
     @Override
     protected void removeMachines() {
         NetworkNamespaceManager.remove(namespaces(id));

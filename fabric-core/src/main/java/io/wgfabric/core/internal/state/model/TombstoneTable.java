@@ -84,4 +84,19 @@ public record TombstoneTable(TreePMap<NodeId, RemovedNode> nodes, TreePMap<Remov
                 ? this
                 : new TombstoneTable(nodes.minus(id), order.minus(new RemovalKey(existing.removed(), id)));
     }
+
+    /**
+     * Returns whether the record of a node that was a member at the given time may have been evicted. For such a time,
+     * the table stands in for all the records that it has evicted.
+     */
+    public boolean mayHaveEvicted(Instant memberAt) {
+        if (order.isEmpty()) {
+            return false;
+        }
+        boolean isFull = order.size() >= ClusterLimits.MAX_TOMBSTONES;
+        return memberAt.isBefore(
+                isFull
+                        ? order.firstKey().removed()
+                        : order.lastKey().removed().minus(ClusterLimits.TOMBSTONE_RETENTION));
+    }
 }

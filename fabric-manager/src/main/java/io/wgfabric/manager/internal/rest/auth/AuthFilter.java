@@ -228,6 +228,10 @@ public final class AuthFilter {
         X509Certificate certificate = chain[0];
         NodeIdentity identity = verifyIdentity(chain);
         Node node = view.node(identity.node()).orElse(null);
+        if (node == null
+                && !view.isRemoved(identity.node(), certificate.getNotBefore().toInstant())) {
+            return new ApiCallerIdentity.UnrecognizedNode(identity.node(), view.stateVersion(), remoteAddress);
+        }
         if (node == null) {
             String cause =
                     view.removedNode(identity.node()).map(RemovedNode::cause).orElse(null);

@@ -105,6 +105,15 @@ public enum AccessRequirement {
         if (caller instanceof ExpiredNode expired) {
             return excluded(expired.node(), expired.asOf());
         }
+        if (caller instanceof ApiCallerIdentity.UnrecognizedNode unknown) {
+            // Not 403, so that the client tries the other managers.
+            return ProblemDetails.asOf(
+                    unknown.asOf(),
+                    503,
+                    ApiProblemType.NODE_UNRECOGNIZED,
+                    "this manager has no record of node " + unknown.node()
+                            + "; if the cluster was restored from a backup that predates the node, rejoin the node");
+        }
         if (caller instanceof RemovedMember removed) {
             // NetmapStreamClient.isRemovalAfterOutage parses this message.
             return ProblemDetails.asOf(

@@ -57,10 +57,15 @@ public sealed interface ApiCallerIdentity {
         }
     }
 
-    /**
-     * A caller that has an authentic certificate but is not a known cluster member. Either the node was removed, or
-     * this manager lags behind; {@code asOf} is the state version that was checked.
-     */
+    /** A caller that has an authentic certificate, but of which this manager has no record. */
+    record UnrecognizedNode(NodeId node, StateVersion asOf, String remoteAddress) implements ApiCallerIdentity {
+        @Override
+        public Actor actor() {
+            throw new IllegalStateException("node " + node + " is unknown and cannot change the cluster state");
+        }
+    }
+
+    /** A node that was removed according to the state version {@code asOf}. */
     record RemovedMember(NodeId node, @Nullable String cause, StateVersion asOf, String remoteAddress)
             implements ApiCallerIdentity {
         @Override

@@ -141,8 +141,10 @@ public record ProblemDetails(
 
     private static ProblemDetails of(ReplicatedLogException logException) {
         if (logException.isNoQuorum()) {
-            String remedy = "if the unreachable managers are permanently lost, run: fabric server recover";
-            return of(503, NO_MAJORITY, logException.getMessage() + "; " + remedy);
+            String remedy = logException.isMajorityUnreachable()
+                    ? "; if the unreachable managers are permanently lost, run: fabric server recover"
+                    : "";
+            return of(503, NO_MAJORITY, logException.getMessage() + remedy);
         }
         String cause = logException.getMessage() == null ? "" : ": " + logException.getMessage();
         return switch (logException.outcome()) {
