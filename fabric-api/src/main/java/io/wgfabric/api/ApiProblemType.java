@@ -8,7 +8,10 @@ import java.util.Locale;
  */
 public enum ApiProblemType {
     NODE_REMOVED,
-    /** This manager has no record of the calling node. Another one may, so the node must not conclude that it was removed. */
+    /**
+     * This manager has no record of the calling node. Another one may, so the node must not conclude that it was
+     * removed.
+     */
     NODE_UNRECOGNIZED,
     /** The node awaits an operator's approval. */
     NODE_PENDING,

@@ -94,8 +94,8 @@ final class RecoverQuorumCommand implements Callable<Integer> {
         out.println("Log position: " + position.generation() + "." + position.term() + "." + position.index()
                 + " (if several managers survive, recover the one with the greatest, compared like a version number).");
         if (plan.isOldCopy()) {
-            out.println(
-                    "This data directory is an old copy: another manager has changes that it lacks. Recover on that one if you can.");
+            out.println("This data directory is an old copy: another manager has changes "
+                    + "that it lacks. Recover on that one if you can.");
         }
         out.println(
                 plan.dropped().isEmpty()

@@ -135,7 +135,8 @@ public interface Membership {
 
     /**
      * Permanently removes a node. Rejected with {@code LAST_MANAGER} for the last active manager, and with {@code
-     * QUORUM_AT_RISK} if too few of the remaining managers are connected.
+     * QUORUM_AT_RISK} if too few of the remaining managers are connected. For a manager, the stage completes once it has
+     * lost its vote, so that it can be stopped.
      *
      * @param reason a note for the audit log, of at most {@value ClusterLimits#MAX_REASON_LENGTH} characters; empty
      *     for the default

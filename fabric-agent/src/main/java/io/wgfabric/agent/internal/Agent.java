@@ -270,8 +270,8 @@ public final class Agent implements AgentLauncher.RunningAgent {
     }
 
     /**
-     * Declares that the caller can join again by itself, as a workload can. The agent then gives up its node if a restored
-     * cluster has no record of it. Any other node waits, because a later backup may contain it.
+     * Declares that the caller can join again by itself, as a workload can. The agent then gives up its node if a
+     * restored cluster has no record of it. Any other node waits, because a later backup may contain it.
      */
     public void setReplaceable() {
         receiver.setReplaceable();

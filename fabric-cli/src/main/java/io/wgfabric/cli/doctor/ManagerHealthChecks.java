@@ -264,7 +264,7 @@ final class ManagerHealthChecks {
         return findings;
     }
 
-    /** Warns of a cluster that the loss of one manager stops although it has two, and of broken links between managers. */
+    /** Warns of a cluster with exactly two voters, and of missing connections between running managers. */
     static List<DiagnosticResult> checkReplication(List<ManagerReport> reports) {
         List<StatusResponse> statuses = reports.stream()
                 .map(ManagerReport::status)
@@ -312,11 +312,11 @@ final class ManagerHealthChecks {
                         .collect(Collectors.joining(", "));
                 String message = "the managers have different data at revision "
                         + group.getKey().revision() + "; checksums: " + digests;
-                findings.add(
-                        failed(
-                                STATE_CHECK,
-                                message,
-                                "keep every data directory, and replace only a manager that a majority contradicts (see docs/runbook/backup-and-recovery.md)"));
+                findings.add(failed(
+                        STATE_CHECK,
+                        message,
+                        "keep every data directory, and replace only a manager that a majority "
+                                + "contradicts (see docs/runbook/backup-and-recovery.md)"));
             }
         }
         StateVersion newest = byStateVersion.lastKey();

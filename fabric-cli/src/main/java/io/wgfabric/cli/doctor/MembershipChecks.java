@@ -102,8 +102,8 @@ final class MembershipChecks {
     }
 
     /**
-     * Detects a restore that has reused an epoch. One manager proves nothing, because it may lag or run from an old disk.
-     * So all that respond must be behind, and the leader must still be behind after the node has got its netmap.
+     * Detects a restore that has reused an epoch. One manager proves nothing, because it may lag or run from an old
+     * disk. So all that respond must be behind, and the leader must still be behind after the node has got its netmap.
      */
     private Optional<DiagnosticResult> checkEpoch(Netmap netmap, StatusResponse cluster, List<ManagerReport> reports) {
         Predicate<@Nullable StatusResponse> isBehind = status -> status != null
@@ -119,8 +119,8 @@ final class MembershipChecks {
                 ? Optional.of(failed(
                         "epoch",
                         "this node rejects updates, because the cluster is older than its " + netmap.stateVersion(),
-                        "unless a manager with later data is left, restore the backup again with 'fabric restore --epoch "
-                                + (netmap.epoch() + 1) + "'"))
+                        "unless a manager with later data is left, restore the "
+                                + "backup again with 'fabric restore --epoch " + (netmap.epoch() + 1) + "'"))
                 : Optional.empty();
     }
 

@@ -108,7 +108,9 @@ public final class StoppedRaftLog implements Closeable {
         }
     }
 
-    /** The end of a log. Of two logs, the one with the greater position has every entry that the other has committed. */
+    /**
+     * The end of a log. Of two logs, the one with the greater position has every entry that the other has committed.
+     */
     public record Position(long generation, long term, long index) {}
 
     /**

@@ -13,8 +13,8 @@ import java.util.List;
 
 /**
  * Injects disk faults into managers. Each manager gets a small ext4 disk on a loop device. Tests can fill the
- * disk, freeze it, roll it back, or make it fail and become read-only. Each disk is mounted only in its manager's mount namespace, so no other process
- * keeps a failed disk busy. Requires root and e2fsprogs.
+ * disk, freeze it, roll it back, or make it fail and become read-only. Each disk is mounted only in its manager's mount
+ * namespace, so no other process keeps a failed disk busy. Requires root and e2fsprogs.
  */
 public final class DiskFaultInjector {
     /**

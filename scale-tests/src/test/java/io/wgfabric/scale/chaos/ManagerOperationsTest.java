@@ -398,8 +398,8 @@ final class ManagerOperationsTest {
 
     private static void blockReplication(NodeDriver manager) {
         manager.host()
-                .nft(
-                        "table ip raft { chain in { type filter hook input priority 0; tcp dport 7800 drop; tcp sport 7800 drop; }; }");
+                .nft("table ip raft { chain in { type filter hook input priority 0; "
+                        + "tcp dport 7800 drop; tcp sport 7800 drop; }; }");
     }
 
     private static void unblockReplication(NodeDriver manager) {

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether this node can pass traffic. It cannot if WireGuard keeps failing, if a reconcile pass
- * hangs, if the agent cannot share its ports, or if it reaches no relay and no peer. Unreachable peers alone never count, because the fault may be theirs.
- * Thread-safe.
+ * hangs, if the agent cannot share its ports, or if it reaches no relay and no peer. Unreachable peers alone never
+ * count, because the fault may be theirs. Thread-safe.
  */
 public final class DataPlaneHealth {
     /** How long a fault must last before it is reported. */

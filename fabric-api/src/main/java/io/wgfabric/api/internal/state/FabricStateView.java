@@ -94,8 +94,8 @@ public interface FabricStateView {
     Optional<RemovedNode> removedNode(NodeId id);
 
     /**
-     * Returns whether this state proves that a node was removed. That the node is missing proves nothing, because it may
-     * have joined after this state, or after the backup or disk snapshot from which this state descends.
+     * Returns whether this state proves that a node was removed. That the node is missing proves nothing, because it
+     * may have joined after this state, or after the backup or disk snapshot from which this state descends.
      *
      * @param memberAt a time at which the node was a member. It decides if the tombstones since then have been evicted
      */

@@ -14,9 +14,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Reconciles the Raft voters with the active managers. It runs on every manager that serves, because the leader may be a
- * removed manager that does not. Each manager requests its own vote, so one that never finishes starting cannot cost the
- * others their quorum. Thread-safe.
+ * Reconciles the Raft voters with the active managers. It runs on every manager that serves, because the leader may be
+ * a removed manager that does not. Each manager requests its own vote, so one that never finishes starting cannot cost
+ * the others their quorum. Thread-safe.
  */
 public final class RaftVoterController {
     /** The timeout for a Raft membership change. It allows time for a learner to catch up. */

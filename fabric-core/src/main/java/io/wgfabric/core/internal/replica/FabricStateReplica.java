@@ -261,8 +261,8 @@ public final class FabricStateReplica implements Fabric {
     }
 
     /**
-     * Returns a stage that completes once the Raft status meets a condition, which is tested whenever the leader, the term or
-     * the voters change. After {@link #TIMEOUT}, it tells whether the condition holds by then.
+     * Returns a stage that completes once the Raft status meets a condition, which is tested whenever the leader, the
+     * term or the voters change. After {@link #TIMEOUT}, it tells whether the condition holds by then.
      */
     public CompletionStage<Boolean> awaitStatus(Predicate<RaftMemberStatus> condition) {
         CompletableFuture<Boolean> met = new CompletableFuture<>();

@@ -160,7 +160,8 @@ final class MessageDispatcher extends Protocol {
             handlers.fetcher().abandon(sender);
             transport.reject(
                     member,
-                    "its data comes from another recovery or restore; stop the managers of the one that you have abandoned");
+                    "its data comes from another recovery or restore; stop the "
+                            + "managers of the one that you have abandoned");
         } else if (message instanceof GenerationNotice notice) {
             if (memberAccess.apply(member.name()) != MemberAccess.DENIED) {
                 handlers.fetcher().requireNotOldCopy(member, notice.generation());

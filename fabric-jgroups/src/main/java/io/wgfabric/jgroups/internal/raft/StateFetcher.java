@@ -188,9 +188,9 @@ final class StateFetcher {
                 && response.previousTerm() != DurableLog.NO_TERM
                 && ownTerm != response.previousTerm()) {
             // This does not show which side is old, because old copies can start later generations too.
-            throw new IllegalStateException(
-                    "the Raft log contradicts that of manager " + sender.name()
-                            + ", so some managers were started from old copies of their disks; stop those, and keep every data directory");
+            throw new IllegalStateException("the Raft log contradicts that of manager " + sender.name()
+                    + ", so some managers were started from old copies of their "
+                    + "disks; stop those, and keep every data directory");
         }
         download = null;
         if (response.entries().size() == 0) {

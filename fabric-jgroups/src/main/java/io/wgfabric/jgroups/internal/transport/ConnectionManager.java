@@ -45,7 +45,9 @@ final class ConnectionManager {
     /** The longest delay between attempts to connect, and the interval at which addresses and certificates are checked. */
     private static final Duration MAX_DIAL_DELAY = Duration.ofSeconds(1);
 
-    /** How long a host is assumed to be the member that last responded there. Its name or address can move to another. */
+    /**
+     * How long a host is assumed to be the member that last responded there. Its name or address can move to another.
+     */
     private static final Duration IDENTITY_LIFETIME = Duration.ofSeconds(5);
 
     private static final Duration FLUSH_TIMEOUT = Duration.ofMillis(250);

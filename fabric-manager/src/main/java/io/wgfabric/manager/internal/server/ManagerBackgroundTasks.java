@@ -54,7 +54,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
     /** The interval between DNS lookups of this manager's own host name. The JVM caches results for 30 s. */
     private static final Duration RESOLVE_INTERVAL = Duration.ofSeconds(10);
 
-    /**  The time without a leader after which this manager checks whether it was removed. Longer than an election. */
+    /** The time without a leader after which this manager checks whether it was removed. Longer than an election. */
     private static final Duration LEADERLESS_THRESHOLD = Duration.ofSeconds(5);
 
     /**

@@ -133,7 +133,9 @@ public final class ManagerServer implements AutoCloseable {
         }
     }
 
-    /** Like {@link #join}, but the manager has no vote until it is started again, so stopping it cannot cost a quorum. */
+    /**
+     * Like {@link #join}, but the manager has no vote until it is started again, so stopping it cannot cost a quorum.
+     */
     public static ManagerServer joinAsLearner(
             Path dataDirectory,
             ServerSettings settings,
@@ -397,8 +399,9 @@ public final class ManagerServer implements AutoCloseable {
     public void close() {
         if (closing.compareAndSet(false, true)) {
             if (isNeededForQuorum()) {
-                progress.accept(
-                        "Warning: the other managers have no quorum without this one, so the cluster rejects changes until it runs again. To retire a manager, run 'fabric node remove' before you stop it.");
+                progress.accept("Warning: the other managers have no quorum without this one, so the "
+                        + "cluster rejects changes until it runs again. To retire a manager, run"
+                        + " 'fabric node remove' before you stop it.");
             }
             closeResources();
             if (removed.get()) {

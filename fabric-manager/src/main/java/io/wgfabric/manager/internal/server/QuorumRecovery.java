@@ -98,8 +98,8 @@ public final class QuorumRecovery implements AutoCloseable {
         settings = directory.settings();
         identity = directory.identityStore().identity();
         if (!directory.hasLog()) {
-            throw new IOException(
-                    "the Raft log is missing on this manager; recover on another manager, or restore a backup if none is left");
+            throw new IOException("the Raft log is missing on this manager; recover on another "
+                    + "manager, or restore a backup if none is left");
         }
         OfflineStateLoader replay = new OfflineStateLoader();
         boolean voter;

@@ -26,8 +26,8 @@ public final class RecoveryAdvice {
             return "this manager knows no other, so keep its data directory, and restore a backup into a new one"
                     + RUNBOOK;
         }
-        return "keep the data directory until 'fabric status' on another manager shows a leader, then replace this manager"
-                + RUNBOOK;
+        return "keep the data directory until 'fabric status' on another "
+                + "manager shows a leader, then replace this manager" + RUNBOOK;
     }
 
     /** Throws a failure with its remedy if it shows that the Raft log is unusable. */
