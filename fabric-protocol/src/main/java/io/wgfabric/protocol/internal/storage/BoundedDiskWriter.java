@@ -6,7 +6,6 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
@@ -17,11 +16,12 @@ import java.util.concurrent.TimeoutException;
 final class BoundedDiskWriter {
     static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-    private static final Executor THREADS = Executors.newCachedThreadPool(task -> {
+    /** A pool would keep threads after an embedded peer is closed, and a thread costs less than the sync of a write. */
+    private static final Executor THREADS = task -> {
         Thread thread = new Thread(task, "fabric-disk");
         thread.setDaemon(true);
-        return thread;
-    });
+        thread.start();
+    };
 
     interface Write {
         void run() throws IOException;
