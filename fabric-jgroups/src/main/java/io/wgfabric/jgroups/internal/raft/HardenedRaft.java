@@ -164,7 +164,7 @@ final class HardenedRaft extends RAFT {
     @Override
     protected void process(List<Request> requests) {
         stepped = true;
-        stalls.advance();
+        stalls.setWatching(true);
         timing.advance();
         try {
             List<Append> appends = new ArrayList<>();
@@ -182,7 +182,7 @@ final class HardenedRaft extends RAFT {
         } catch (RuntimeException | Error e) {
             listener.onFailure(e);
         } finally {
-            stalls.advance();
+            stalls.setWatching(false);
         }
     }
 
@@ -371,6 +371,7 @@ final class HardenedRaft extends RAFT {
     protected void applyCommit(long index, boolean serializeResponse) throws Exception {
         machine.beforeApply(index, storage.entryAt(index));
         super.applyCommit(index, serializeResponse);
+        stalls.advance();
     }
 
     /** Continues the log with the voters of the state machine's generation. Repeating this after a crash is safe. */
@@ -413,7 +414,10 @@ final class HardenedRaft extends RAFT {
     void install(Snapshot snapshot) {
         if (snapshot.index() > commit_index) {
             storage.install(snapshot);
+            // Decoding a large state takes long, but waits for nothing.
+            stalls.setWatching(false);
             restore(snapshot);
+            stalls.setWatching(true);
         }
     }
 

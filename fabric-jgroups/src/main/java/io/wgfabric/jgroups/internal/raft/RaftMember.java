@@ -283,8 +283,11 @@ public final class RaftMember {
 
         @Override
         public @Nullable String findObjection(String member, long generation) {
-            // A removed voter stays connected until the generation without it is known to work.
-            if (voterNames.contains(member) || machine.generation().hasVoterNamed(member)) {
+            // A removed voter stays connected until the generation without it is known to work. A connection to this
+            // member itself is closed without a warning.
+            if (member.equals(self.name())
+                    || voterNames.contains(member)
+                    || machine.generation().hasVoterNamed(member)) {
                 return null;
             }
             return switch (config.memberAccess().apply(member)) {

@@ -8,26 +8,32 @@ import java.util.concurrent.atomic.AtomicLong;
  * pause of the whole process is not taken for a stall.
  */
 final class StallDetector {
-    /** The number of consecutive checks that one step must outlast. */
+    /** The number of consecutive checks without progress that make a stall. */
     static final int CHECKS = 3;
 
-    /** Odd during a step. Only the Raft thread writes it. */
-    private final AtomicLong steps = new AtomicLong();
+    private volatile boolean watching;
 
-    private long checkedSteps;
+    private final AtomicLong progress = new AtomicLong();
+    private long checkedProgress;
     private int checks;
     private volatile boolean stalled;
 
-    /** Records the start or the end of a step. */
+    /** Sets whether progress is due. It is not while the thread waits for work. */
+    void setWatching(boolean value) {
+        advance();
+        watching = value;
+    }
+
+    /** Records progress within a step. A member that catches up applies many entries in one. */
     void advance() {
-        steps.incrementAndGet();
+        progress.incrementAndGet();
     }
 
     /** Updates {@link #isStalled}, and returns whether it has changed. */
     boolean check() {
-        long current = steps.get();
-        checks = current == checkedSteps && current % 2 == 1 ? Math.min(checks + 1, CHECKS) : 0;
-        checkedSteps = current;
+        long current = progress.get();
+        checks = watching && current == checkedProgress ? Math.min(checks + 1, CHECKS) : 0;
+        checkedProgress = current;
         boolean wasStalled = stalled;
         stalled = checks == CHECKS;
         return stalled != wasStalled;
