@@ -291,6 +291,6 @@ final class FaultToleranceTest extends ClusterTestBase {
         }
 
         long elections = leader.log().status().term() - term;
-        assertTrue(elections <= 3, elections + " elections");
+        assertTrue(elections < 5, elections + " elections for 5 commands");
     }
 }

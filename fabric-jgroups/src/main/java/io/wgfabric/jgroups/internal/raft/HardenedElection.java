@@ -120,7 +120,7 @@ final class HardenedElection extends ELECTION2 {
         if (raft.isLeader()) {
             checkQuorum();
         } else if (!timing.pollDeadline(deadline)) {
-            queriedAt = NEVER;
+            queriedAt = raft.leader() == null ? queriedAt : NEVER;
         } else if (raft.leader() != null) {
             raft.setLeaderAndTerm(null);
             deadline = timing.scheduleIn(jitter());
@@ -156,6 +156,7 @@ final class HardenedElection extends ELECTION2 {
 
     @Override
     protected void handleMessage(Message message, RaftHeader header) {
+
         switch (header.getMagicId()) {
             case PRE_VOTE_REQ -> {
                 if (raft.leader() == null && generation.voters().contains(self)) {
@@ -173,6 +174,7 @@ final class HardenedElection extends ELECTION2 {
             default -> {
                 // A request for a vote, or an appointment. Either gets time to take effect.
                 if (header.currTerm() >= raft.currentTerm()) {
+                    queriedAt = raft.isLeader() ? queriedAt : NEVER;
                     super.handleMessage(message, header);
                     awaitRound();
                 }
@@ -247,9 +249,7 @@ final class HardenedElection extends ELECTION2 {
         deadline = timing.now() + timing.electionTimeout();
         if (queriedAt != NEVER && timing.pollDeadline(queriedAt + timing.electionTimeout())) {
             raft.setLeaderAndTerm(null);
-            queriedAt = NEVER;
-            // The response may only be late, and will not be measured. Without this, each such delay would repeat this.
-            timing.observeDelay(timing.electionTimeout());
+            // The query stays open. If the responses are only late, their delay then raises the timeout.
             timing.scheduleIn(timing.electionTimeout());
         }
     }

@@ -54,7 +54,7 @@ final class HardenedRaft extends RAFT {
         /** Runs on a leader when it has sent a message that every follower answers. */
         void onFollowersQueried();
 
-        /** Runs on a leader for each response of the current term. */
+        /** Runs for each response of the current term, also if this member has resigned since its request. */
         void onFollowerResponse(Address follower);
 
         void onGenerationStarted();
@@ -198,7 +198,7 @@ final class HardenedRaft extends RAFT {
             handleUpRequest(message, header);
             if (isAppend) {
                 listener.onLeaderContact(message.<LogEntries>getObject().size() > 0);
-            } else if (isLeader() && header.currTerm() == currentTerm()) {
+            } else if (header.currTerm() == currentTerm()) {
                 listener.onFollowerResponse(message.getSrc());
             }
         } else if (isAppend) {

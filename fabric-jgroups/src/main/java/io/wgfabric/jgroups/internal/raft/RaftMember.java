@@ -366,7 +366,9 @@ public final class RaftMember {
         @Override
         public void onFollowerResponse(Address follower) {
             election.onFollowerResponse(follower);
-            voterChanges.onFollowerResponse(follower);
+            if (raft.isLeader()) {
+                voterChanges.onFollowerResponse(follower);
+            }
         }
 
         @Override
