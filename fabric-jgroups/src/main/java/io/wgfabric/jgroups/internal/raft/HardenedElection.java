@@ -156,7 +156,6 @@ final class HardenedElection extends ELECTION2 {
 
     @Override
     protected void handleMessage(Message message, RaftHeader header) {
-
         switch (header.getMagicId()) {
             case PRE_VOTE_REQ -> {
                 if (raft.leader() == null && generation.voters().contains(self)) {

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * a slow link nor starts over after an interruption. jgroups-raft sends a snapshot as one message instead.
  *
  * <p>A member that is ahead can also prove that the log has forked, because one of the two has run from an old copy of
- * its disk. This member then halts, so that neither log overwrites the other.
+ * its disk. This member then halts. A fork goes unnoticed if that member must send its snapshot instead of entries.
  */
 final class StateFetcher {
     private static final System.Logger LOG = System.getLogger(StateFetcher.class.getName());
