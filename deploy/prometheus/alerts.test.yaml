@@ -155,6 +155,42 @@ tests:
       - eval_time: 20m
         alertname: FabricSlowDisk
         exp_alerts: []
+  - name: 'FabricUsersUnconfirmed'
+    interval: 1m
+    input_series:
+      - series: 'fabric_users_unconfirmed{instance="m1",job="fabric"}'
+        values: '0x5 2x20 0x40'
+      - series: 'fabric_users_unconfirmed{instance="m2",job="fabric"}'
+        values: '0x5 2x20 0x40'
+    alert_rule_test:
+      - eval_time: 25m
+        alertname: FabricUsersUnconfirmed
+        exp_alerts:
+          - exp_labels: {job: fabric, severity: warning}
+            exp_annotations:
+              summary: 'The identity provider does not confirm 2 users, who will lose access'
+              runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#users-unconfirmed'
+      - eval_time: 50m
+        alertname: FabricUsersUnconfirmed
+        exp_alerts: []
+  - name: 'FabricDevicesExpiring'
+    interval: 1m
+    input_series:
+      - series: 'fabric_devices_expiring{instance="m1",job="fabric"}'
+        values: '0x5 2x20 0x40'
+      - series: 'fabric_devices_expiring{instance="m2",job="fabric"}'
+        values: '0x5 2x20 0x40'
+    alert_rule_test:
+      - eval_time: 25m
+        alertname: FabricDevicesExpiring
+        exp_alerts:
+          - exp_labels: {job: fabric, severity: warning}
+            exp_annotations:
+              summary: '2 devices will lose access unless their owners renew them'
+              runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#devices-expiring'
+      - eval_time: 50m
+        alertname: FabricDevicesExpiring
+        exp_alerts: []
   - name: 'FabricLogExportFailing'
     interval: 1m
     input_series:

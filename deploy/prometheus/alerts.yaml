@@ -98,6 +98,22 @@ groups:
           summary: 'Slow disk on {{ $labels.instance }}: p90 Raft log write latency is {{ $value | humanizeDuration }}'
           runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#slow-disk'
 
+      - alert: FabricUsersUnconfirmed
+        expr: max by (job) (fabric_users_unconfirmed) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The identity provider does not confirm {{ $value }} users, who will lose access'
+          runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#users-unconfirmed'
+
+      - alert: FabricDevicesExpiring
+        expr: max by (job) (fabric_devices_expiring) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $value }} devices will lose access unless their owners renew them'
+          runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#devices-expiring'
+
       - alert: FabricLogExportFailing
         expr: fabric_otlp_failing == 1
         for: 10m

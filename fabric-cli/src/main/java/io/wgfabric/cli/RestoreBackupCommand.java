@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.node.ManagerEndpoints;
+import io.wgfabric.api.security.UserInfo;
 import io.wgfabric.cli.output.OutageFormatter;
 import io.wgfabric.cli.support.InputFileOption;
 import io.wgfabric.cli.support.PassphraseOptions;
@@ -15,9 +16,12 @@ import io.wgfabric.manager.internal.storage.ServerSettings;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.time.temporal.ChronoUnit;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -113,11 +117,25 @@ final class RestoreBackupCommand implements Callable<Integer> {
                     + " leads to this manager. Otherwise, restart the agent of each peer with: fabric peer run --manager "
                     + settings.apiAddress());
         }
+        printGracePeriod(out, result.usersInGracePeriod());
         out.println("A backup contains no flow history, web UI sessions or credential files. If you have no admin"
                 + " credential left, run: fabric operator create NAME --role admin --out FILE");
-        out.println("If you revoked credentials, or quarantined or removed nodes, after the backup was taken,"
-                + " do so again now: the restore has undone those changes.");
+        out.println(
+                "If you revoked credentials, suspended or removed users, or quarantined or removed nodes, after the backup was taken,"
+                        + " do so again now: the restore has undone those changes.");
         out.flush();
         return 0;
+    }
+
+    private static void printGracePeriod(PrintWriter out, List<UserInfo> users) {
+        users.stream()
+                .flatMap(user -> Stream.ofNullable(user.accessEnds()))
+                .min(Comparator.naturalOrder())
+                .ifPresent(deadline ->
+                        out.println("The identity provider may have replaced the refresh tokens in this backup, so "
+                                + pluralize(users.size(), "user")
+                                + " may have to sign in again by " + deadline.truncatedTo(ChronoUnit.SECONDS)
+                                + ". Their nodes work until then, even if their accounts"
+                                + " were disabled. 'fabric user list' shows them as unconfirmed."));
     }
 }

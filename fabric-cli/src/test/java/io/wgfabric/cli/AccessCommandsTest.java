@@ -113,7 +113,7 @@ class AccessCommandsTest {
         String token = join(alice, "--uses 9 --tag build --description builders", "build-1");
         assertLines(run("operator list"), "o-\\w+ alice operator - in (89|90)d.* alice admin \\d.* ago on-call");
         assertLines(run("token list"), token + " .* build 1 - alice .* ago builders", "t-.* 1 alice admin .*");
-        assertLines(run("user list"), "alice active 1 staff - local");
+        assertLines(run("user list"), "alice active 1 staff - - local");
         assertLines(run("node list --owner alice"), "n-\\w+ laptop .* alice -");
 
         String[] plan = {
@@ -257,7 +257,7 @@ class AccessCommandsTest {
         String text = """
                 signIn: {issuer: 'https://127.0.0.1:1', client: fabric, nodes: {groups: [staff], expiry: 48h}}
                 joinRules:
-                  - {name: pods, issuer: kube, audience: fabric, jwksFile: keys.json, claims: {sub: 'a:*'}, tags: [pod]}
+                  - {name: pods, issuer: kube, audience: fabric, jwksFile: keys.json, claims: {sub: 'system:serviceaccount:*'}, tags: [pod]}
                 """;
         Files.writeString(root.resolve("keys.json"), "{\"keys\": []}");
         assertLines(apply(2, text), ".* invalid join rule pods: .*");
@@ -275,7 +275,7 @@ class AccessCommandsTest {
         String pin = Pattern.quote(json(admin, "token rules").path("pin").asString());
         assertLines(
                 run("token rules"),
-                "pods kube a:\\* pod admin -",
+                "pods kube system:serviceaccount:\\* pod admin -",
                 "fabric peer join --manager \\S+ --pin " + pin + " --id-token-file FILE");
         assertLines(apply(0, text.replace("[pod]", "[job]")), "~ join rules: change pods");
         assertLines(apply(0, "joinRules: []\nsignIn: none"), "~ join rules: remove pods");

@@ -186,7 +186,7 @@ class DoctorCommandTest extends ClusterTestBase {
         ManagerServer manager = cluster.init("m1");
         String issuer = "https://127.0.0.1:1";
         var staff = new TreeSet<>(Set.of("staff"));
-        var nodes = new IdentityProvider.UserNodes(staff, 1, Duration.ofDays(30), false);
+        var nodes = new IdentityProvider.UserNodes(staff, 1, Duration.ofDays(30), false, true);
         TestCluster.submit(
                 manager,
                 new Command.SetIdentityProvider(new IdentityProvider(
@@ -196,6 +196,7 @@ class DoctorCommandTest extends ClusterTestBase {
                         "groups",
                         Map.of(),
                         Duration.ofMinutes(5),
+                        Duration.ofDays(1),
                         null,
                         null,
                         null,
@@ -204,7 +205,7 @@ class DoctorCommandTest extends ClusterTestBase {
         Bytes refreshToken = new IdentityProviderStore(manager.fabric(), cluster.keyring(manager))
                 .sealRefreshToken(alice.id(), "refresh");
         for (Command command : List.of(
-                new InternalCommand.SignInUser(alice.id(), staff, refreshToken),
+                new InternalCommand.SignInUser(alice.id(), staff, refreshToken, true),
                 new InternalCommand.EnrollNode(TokenId.of(1), NodeRole.PEER))) {
             manager.fabric()
                     .submit(alice, TestCluster.newRequestId(), command)

@@ -104,7 +104,7 @@ class FlowsCommandTest extends ClusterTestBase {
         assertPrints("flows --limit 1", "More flows may match");
         assertPrints("flows --to bd", "No current node is named bd");
         flows.reportOverflow("job", 900);
-        assertPrints("flows", "lacks 900 connections", "900 from job (seen by job)");
+        assertPrints("flows", "lacks 900 connections", "900 reported by job as coming from job");
     }
 
     @Test

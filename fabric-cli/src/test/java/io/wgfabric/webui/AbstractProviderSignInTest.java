@@ -100,8 +100,9 @@ abstract class AbstractProviderSignInTest<P extends IdentityProviderProcess> {
     }
 
     String apply(String issuer, String settings) throws IOException {
-        return applyFile("signIn: {issuer: '%s', scopes: %s, roles: {network: admin, developers: viewer}, %s}"
-                .formatted(issuer, provider.scopes(), settings));
+        return applyFile(
+                "signIn: {issuer: '%s', scopes: %s, roles: {network: admin, developers: viewer}, recheckSeconds: 10, %s}"
+                        .formatted(issuer, provider.scopes(), settings));
     }
 
     private String applyFile(String yaml) throws IOException {
@@ -177,7 +178,7 @@ abstract class AbstractProviderSignInTest<P extends IdentityProviderProcess> {
         provider.setEnabled(pki, user, false);
         await().pollInterval(Duration.ofSeconds(1))
                 .until(() -> statusAsUser().contains("sign in again with 'fabric operator login'"));
-        assertThat(page.locator("form [role=alert]")).containsText("invalid_grant");
+        assertThat(page.locator("form [role=alert]")).containsText("no longer confirms user " + user);
     }
 
     @Test

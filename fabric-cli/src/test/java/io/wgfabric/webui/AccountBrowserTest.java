@@ -40,7 +40,8 @@ class AccountBrowserTest extends BrowserTestBase {
     @BeforeEach
     void startProvider() throws IOException {
         provider = new FakeIdentityProvider(InstantSource.system());
-        var nodes = new IdentityProvider.UserNodes(new TreeSet<>(List.of("staff")), 2, Duration.ofDays(30), false);
+        var nodes =
+                new IdentityProvider.UserNodes(new TreeSet<>(List.of("staff")), 2, Duration.ofDays(30), false, true);
         fabric.submit(new Command.SetIdentityProvider(new IdentityProvider(
                 provider.issuer(),
                 FakeIdentityProvider.CLIENT,
@@ -48,6 +49,7 @@ class AccountBrowserTest extends BrowserTestBase {
                 "groups",
                 Map.of("admins", OperatorRole.ADMIN),
                 Duration.ofMinutes(10),
+                Duration.ofDays(1),
                 null,
                 null,
                 null,

@@ -13,6 +13,7 @@ import com.microsoft.playwright.Page;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.ProviderAccount;
 import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.node.NodeOwner;
 import io.wgfabric.cli.CapturedCliResult;
@@ -60,6 +61,7 @@ import java.util.stream.Stream;
 final class UserNodesScenario implements AutoCloseable {
     private static final Logger FABRIC_LOGGER = Logger.getLogger("io.wgfabric");
     private static final Duration RECHECK = Duration.ofSeconds(5);
+    private static final Duration MAX_UNCONFIRMED = Duration.ofSeconds(45);
 
     /** The time that a busy machine may take from the provider's response to a node's packet filter. */
     private static final Duration PROPAGATION = Duration.ofSeconds(3);
@@ -126,6 +128,7 @@ final class UserNodesScenario implements AutoCloseable {
             outageCutsNothing(erin);
             otherUser.assertLossless();
         }
+        longOutageEndsAccess(erin);
         expiryIsAnnouncedAndRenewalEndsIt(erin, frank);
         report("datagrams between servers, none lost", servers.assertLossless());
         refreshTokensStaySecret();
@@ -151,6 +154,7 @@ final class UserNodesScenario implements AutoCloseable {
 
     private void policySelectsUsersAndGroups(Laptop erin, Laptop frank) throws IOException {
         awaitReachable(frank.userPort());
+        admin("user", "approve", "erin");
         fabric.setPolicy(POLICY);
         await().until(() -> !isReachable(frank.userPort()));
         awaitReachable(frank.groupPort());
@@ -188,7 +192,7 @@ final class UserNodesScenario implements AutoCloseable {
             login.awaitSuccess();
             await().until(() -> erinsExpiry().isAfter(before));
 
-            // A web UI session from the same browser has a refresh token too, which must not replace the one for nodes.
+            // A web UI session from the same browser has a refresh token too, which replaces the stored one.
             page.navigate(webUi());
             button(page, "Sign in with localhost").click();
             provider.signInAgain(page, "erin");
@@ -245,6 +249,30 @@ final class UserNodesScenario implements AutoCloseable {
         }
     }
 
+    private void longOutageEndsAccess(Laptop erin) throws Exception {
+        try (EchoTraffic traffic = connect(erin.groupPort())) {
+            awaitRecheck();
+            provider.setReachable(false);
+            try {
+                Instant start = Instant.now();
+                await().atMost(MAX_UNCONFIRMED.multipliedBy(2))
+                        .until(() -> fabric.view()
+                                .node(new NodeName("erin-laptop"))
+                                .orElseThrow()
+                                .isExpired());
+                traffic.awaitCut();
+                Duration late = Duration.between(start, Instant.now()).minus(MAX_UNCONFIRMED);
+                assertFalse(late.isNegative(), "access ended before the limit");
+                assertWithin(RECHECK.multipliedBy(2), "cut after the limit of an outage", late);
+                assertExpired(erin, "longer than signIn.maxUnconfirmed allows");
+                assertContains("unconfirmed", admin("user", "list"));
+            } finally {
+                provider.setReachable(true);
+            }
+        }
+        report("access after the outage", awaitReachable(erin.userPort()));
+    }
+
     private void expiryIsAnnouncedAndRenewalEndsIt(Laptop erin, Laptop frank) throws Exception {
         try (EchoTraffic traffic = connect(erin.userPort())) {
             assertFalse(erin.agent().output().contains(WARNING));
@@ -287,9 +315,10 @@ final class UserNodesScenario implements AutoCloseable {
 
     private void applySettings(String expiry) throws IOException {
         String yaml = """
-                signIn: {issuer: '%s', scopes: %s, client: fabric, caFile: ca.pem, recheckSeconds: %d,
+                signIn: {issuer: '%s', scopes: %s, client: fabric, caFile: ca.pem, recheckSeconds: %d, maxUnconfirmed: %ds,
                   roles: {developers: viewer}, nodes: {groups: [employees], expiry: %s}}
-                """.formatted(provider.issuer(), provider.scopes(), RECHECK.toSeconds(), expiry);
+                """.formatted(
+                        provider.issuer(), provider.scopes(), RECHECK.toSeconds(), MAX_UNCONFIRMED.toSeconds(), expiry);
         admin(
                 "apply",
                 "--yes",
@@ -374,8 +403,11 @@ final class UserNodesScenario implements AutoCloseable {
 
     /** Waits until the next round of rechecks has stored its tokens. A change right after it takes longest to apply. */
     private void awaitRecheck() {
-        Supplier<Bytes> token = () ->
-                fabric.view().user("erin").map(User::session).orElseThrow().refreshToken();
+        Supplier<Bytes> token = () -> fabric.view()
+                .user("erin")
+                .map(User::account)
+                .map(ProviderAccount::refreshToken)
+                .orElseThrow();
         Bytes before = token.get();
         await("a recheck")
                 .atMost(Duration.ofSeconds(30))
@@ -392,10 +424,9 @@ final class UserNodesScenario implements AutoCloseable {
     private void collectRefreshTokens() {
         var store = new IdentityProviderStore(fabric.managers.get(0).fabric(), keyring);
         for (User user : fabric.view().users()) {
-            if (user.session() != null) {
-                refreshTokens.add(
-                        store.unsealRefreshToken(user.id(), user.session().refreshToken()));
-            }
+            Optional.ofNullable(user.account())
+                    .map(ProviderAccount::refreshToken)
+                    .ifPresent(token -> refreshTokens.add(store.unsealRefreshToken(user.id(), token)));
         }
     }
 

@@ -17,6 +17,7 @@ import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.api.internal.state.JoinRule;
+import io.wgfabric.api.internal.state.ProviderAccount;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.command.Command;
@@ -178,7 +179,7 @@ final class PeerIdentityTest extends ClusterTestBase {
     @Test
     void expiredPeerSaysWhyAndRecovers() throws IOException {
         var staff = new TreeSet<>(Set.of("staff"));
-        var nodes = new IdentityProvider.UserNodes(staff, 1, Duration.ofDays(30), false);
+        var nodes = new IdentityProvider.UserNodes(staff, 1, Duration.ofDays(30), false, true);
         submit(new Command.SetIdentityProvider(new IdentityProvider(
                 ISSUER,
                 "fabric",
@@ -186,6 +187,7 @@ final class PeerIdentityTest extends ClusterTestBase {
                 "groups",
                 Map.of(),
                 Duration.ofMinutes(5),
+                Duration.ofDays(1),
                 null,
                 null,
                 null,
@@ -195,7 +197,8 @@ final class PeerIdentityTest extends ClusterTestBase {
                 alice.id(),
                 staff,
                 new IdentityProviderStore(manager().fabric(), manager().keyring())
-                        .sealRefreshToken(alice.id(), "refresh"));
+                        .sealRefreshToken(alice.id(), "refresh"),
+                true);
         submit(alice, signIn);
         submit(alice, new InternalCommand.EnrollNode(TokenId.of(1), NodeRole.PEER));
         String token = new EnrollmentService(manager().fabric(), manager().keyring()).sign(TokenId.of(1));
@@ -206,9 +209,10 @@ final class PeerIdentityTest extends ClusterTestBase {
         assertEquals(
                 "alice", Objects.requireNonNull(agent.status(false).signIn()).owner());
 
-        var session = manager().fabric().view().user(alice.id()).orElseThrow().session();
-        submit(new InternalCommand.RecheckUser(
-                alice.id(), Objects.requireNonNull(session).revision(), null));
+        ProviderAccount account = Objects.requireNonNull(
+                manager().fabric().view().user(alice.id()).orElseThrow().account());
+        submit(new InternalCommand.RecheckUsers(List.of(new InternalCommand.UserCheck(
+                alice.id(), account.signInRevision(), ProviderAccount.CheckResult.REFUSED, null, null))));
         awaitProblem(laptop, "the node has expired .*alice.*'fabric peer login'");
         await().until(() -> !agent.isTunnelUp());
         assertLinesMatch(

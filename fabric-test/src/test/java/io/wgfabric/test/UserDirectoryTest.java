@@ -60,7 +60,8 @@ final class UserDirectoryTest extends InMemoryFabricTestBase {
         TokenIssuer.IssuedToken token = await(issueForCustomer());
         NodeSummary box = new TestPeer("box").join(fabric, token.text());
         UserInfo user = await(fabric.users().list()).get(0);
-        assertEquals(new NodeOwner(user.id(), "customer-42", new TreeSet<>(Set.of("premium")), null), box.owner());
+        assertEquals(
+                new NodeOwner(user.id(), "customer-42", true, new TreeSet<>(Set.of("premium")), null), box.owner());
         assertEquals(
                 List.of("box", token.token().id().text()),
                 await(fabric.users().inventory("customer-42", false)).stream()

@@ -43,16 +43,47 @@ public enum MessageCode {
             "user %s belongs to the identity provider, which decides the groups; the user adds nodes with 'fabric peer join --login'"),
     USER_IS_REMOVED(
             "user %s was removed from this cluster; an admin can allow the user again with: fabric user restore %s"),
+    USER_IS_SUSPENDED("user %s is suspended; an admin can end that with: fabric user resume %s"),
+
+    USER_NAME_NOT_APPROVED(
+            "a name that a user may have chosen must be approved first; check the subject with 'fabric user"
+                    + " show', then run: fabric user approve %s"),
+    USER_OF_OTHER_PROVIDER(
+            "user %s belongs to %s, which is not the cluster's identity provider; see 'fabric user link'"),
+    USER_CONFIRMATION_LAPSED("the identity provider has not confirmed user %s since %s, which is longer than"
+            + " signIn.maxUnconfirmed allows; sign in again, or wait until the provider is back"),
+    USER_CHECKS_FAILING("the identity provider does not confirm the user; access ends at %s"),
+    USER_IN_GRACE_PERIOD("access ends at %s unless the user signs in again"),
+    ADMIN_NOT_CONFIRMED("user %s is unconfirmed, which suspends admin rights; see 'fabric user list'"),
+    USER_ACCOUNT_REPLACED(
+            "this account no longer belongs to user %s, who was linked to another one; sign in with that"),
+    USER_LACKS_ROLE("user %s no longer has the role %s"),
+    USER_HAS_QUARANTINED_NODE(
+            "user %s cannot add a node while %s is quarantined; an operator must release or remove that node"),
+    USER_IDENTITY_INVALID(
+            "a user can only be linked to an HTTPS issuer URL and a subject of 1 to 255 printable characters"),
+    USER_LINKED("linked user %s to the subject %s at %s"),
+    USERS_RECHECKED("checked %s users at the identity provider"),
+    SIGN_IN_DISABLED("single sign-on is turned off, and user %s depends on it"),
+    CREATOR_HAS_NO_ACCESS("%s works only while its owner and creator have access: %s"),
+    WORKLOAD_HAS_QUARANTINED_NODE(
+            "a node of the workload %s is quarantined; an operator must release or remove it before another can join"),
+    REMOVAL_OF_QUARANTINED_NODE("node %s is quarantined, so only an operator can remove it"),
+    OWNER_CHANGED("its owner was changed"),
+    NODE_HAS_NO_SIGN_IN("node %s does not depend on a sign-in, because it has no owner from the identity provider"),
+    NODE_EXPIRY_INVALID("a sign-in can last at most as long as signIn.nodes.expiry, which is %s seconds"),
+    DEVICE_HAS_SIGN_IN(
+            "device %s expires with the sign-in of its owner; to extend that, run: fabric node set-expiry %s DURATION"),
     USER_NODES_DISABLED("users of this identity provider cannot own nodes; an admin must set signIn.nodes"),
     USER_NOT_CONFIRMED(
             "the identity provider no longer confirms user %s, because the account is disabled or its session has ended"),
     USER_IN_NO_NODE_GROUP("user %s is in no group that may own nodes (signIn.nodes.groups)"),
     USER_NODE_LIMIT_REACHED("user %s has reached the limit of %s nodes; remove one on the page 'My devices'"),
     USER_ENROLLMENT_LIMIT_REACHED("%s approved nodes have not joined yet; try again in %s minutes"),
-    USER_SESSION_REPLACED("the user has signed in again or was removed"),
+
     USER_REMOVED("user %s: items removed: %s, quarantined: %s, kept: %s"),
     REFRESH_TOKEN_INVALID("the identity provider's refresh token is too long"),
-    REFRESH_TOKENS_STORED("stored the new refresh tokens of %s users"),
+
     REMOVED_BY_OWNER("removed by its owner"),
     OWNER_REMOVED("its owner %s was removed"),
     CREATOR_REMOVED("user %s, who admitted it, was removed"),

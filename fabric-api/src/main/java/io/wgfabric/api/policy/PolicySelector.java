@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@code tag:web}: nodes with this tag
  *   <li>{@code role:manager}, {@code role:peer}, {@code role:device}: nodes with this role
  *   <li>{@code node:db-1}: the node with this name
- *   <li>{@code user:alice}: the nodes that this user owns
+ *   <li>{@code user:alice}: the nodes that this user owns, if the name is approved
  *   <li>{@code group:engineering}: the nodes whose owner is in this group of the identity provider or application
  *   <li>{@code 192.168.7.0/24}, {@code 10.120.0.9}: nodes and routed subnets in this range
  *   <li>{@code internet}: destinations reached through an exit node
@@ -130,13 +130,18 @@ public record PolicySelector(Kind kind, String value) implements Comparable<Poli
         return label.startsWith("user:") || label.startsWith("group:");
     }
 
-    /** Returns the {@linkplain #label labels} of a node with the given tags and owner. */
+    /**
+     * Returns the {@linkplain #label labels} of a node with the given tags and owner. Packet filters and applications authorize
+     * by these, so they omit a name that the owner may have chosen.
+     */
     public static Set<String> labelsOf(Set<String> tags, @Nullable NodeOwner owner) {
         if (owner == null) {
             return tags;
         }
         Set<String> labels = new TreeSet<>(tags);
-        labels.add("user:" + owner.name());
+        if (owner.nameApproved()) {
+            labels.add("user:" + owner.name());
+        }
         owner.groups().forEach(group -> labels.add("group:" + group));
         return labels;
     }

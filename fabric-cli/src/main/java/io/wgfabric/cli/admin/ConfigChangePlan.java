@@ -523,6 +523,7 @@ final class ConfigChangePlan {
         if (desired == null || live.hasSignIn(desired)) {
             return;
         }
+        SignInSection.describeLosses(desired, live).ifPresent(notes::add);
         if (desired.equals(DeclarativeClusterConfig.NONE)) {
             addRequest("- sign-in", RestFabricClient::removeIdentityProvider);
         } else {

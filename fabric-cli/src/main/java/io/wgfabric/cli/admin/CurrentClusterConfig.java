@@ -139,12 +139,16 @@ final class CurrentClusterConfig {
         }
     }
 
-    /** Finds an owner as the managers do: by name or ID, or else by the first name of a local user. */
-    Optional<UserInfo> findOwner(String owner) {
+    List<UserInfo> users() {
         if (users == null) {
             users = client.listUsers().value();
         }
-        List<UserInfo> all = users;
+        return users;
+    }
+
+    /** Finds an owner as the managers do: by name or ID, or else by the first name of a local user. */
+    Optional<UserInfo> findOwner(String owner) {
+        List<UserInfo> all = users();
         return Stream.of(owner, User.idOf("", owner))
                 .flatMap(key -> all.stream().filter(user -> key.equals(user.name()) || key.equals(user.id())))
                 .findFirst();

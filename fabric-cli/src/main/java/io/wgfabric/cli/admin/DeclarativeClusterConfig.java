@@ -349,7 +349,7 @@ public record DeclarativeClusterConfig(
         tree.path("operators").properties().stream()
                 .filter(entry -> entry.getValue().size() == 1)
                 .forEach(entry -> entry.setValue(entry.getValue().path("role")));
-        SignInSection.formatExpiry(tree.path("signIn"));
+        SignInSection.formatDurations(tree.path("signIn"));
         return tree;
     }
 

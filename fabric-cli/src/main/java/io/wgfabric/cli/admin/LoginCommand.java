@@ -70,7 +70,7 @@ final class LoginCommand implements Callable<Integer> {
         }
         Path file = clientOptions.operatorFile();
         OperatorCredentialFile existing = file == null ? null : OperatorCredentialFile.read(file);
-        if (file == null || existing == null || existing.signIn() == null) {
+        if (file == null || existing == null || !existing.holdsSession()) {
             printLink();
         } else {
             signIn(existing, file);
@@ -103,10 +103,7 @@ final class LoginCommand implements Callable<Integer> {
                         base,
                         device -> printer.progress("Open " + device.verificationUri()
                                 + " in a browser and enter the code " + device.userCode() + ". Waiting for sign-in."));
-        if (Objects.requireNonNull(signedIn.signIn()).refreshToken() == null) {
-            printer.progress("This session will be short, because the identity provider issued no refresh token."
-                    + " Ask an admin to add offline_access to signIn.scopes.");
-        }
+
         ApiResponses.SessionInfo session = ManagerApiClientFactory.forOperator(signedIn)
                 .call("GET", "/v1/session", null, ApiResponses.SessionInfo.class);
         AtomicFiles.write(file, Json.mapper().writeValueAsBytes(signedIn));

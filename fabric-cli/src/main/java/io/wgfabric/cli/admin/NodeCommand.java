@@ -72,6 +72,8 @@ import tools.jackson.databind.node.JsonNodeFactory;
     NodeCommand.RotateCommand.class,
     NodeCommand.ReadmitCommand.class,
     NodeCommand.RenameCommand.class,
+    NodeOwnerCommands.SetOwnerCommand.class,
+    NodeOwnerCommands.SetExpiryCommand.class,
     NodeCommand.TagCommand.class,
     NodeCommand.HubCommand.class,
     NodeCommand.RoutesCommand.class,

@@ -24,6 +24,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
@@ -197,7 +198,12 @@ public final class OperatorCredentialCommand {
                             TimeFormat.formatRelative(operator.provenance().lastUsed(), now),
                             text(operator.provenance().description()));
                 }
-                return table.toString();
+                return table
+                        + operators.stream()
+                                .map(OperatorInfo::problem)
+                                .filter(Objects::nonNull)
+                                .map(problem -> "Warning: " + problem + "\n")
+                                .collect(Collectors.joining());
             });
         }
     }

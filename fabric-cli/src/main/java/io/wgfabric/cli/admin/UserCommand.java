@@ -26,17 +26,21 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Implements {@code fabric user}, which manages the people who own nodes or have created credentials. */
+/** Implements {@code fabric user}, which manages the people who have signed in, or own nodes or credentials. */
 @Command(
         name = "user",
-        description = "List and manage users: the people who own nodes or have created credentials.",
+        description = "List and manage users: the people who have signed in, or own nodes or credentials.",
         footer = {"  fabric user show alice", "  fabric user remove alice"})
 @LazySubcommands({
     UserCommand.ListCommand.class,
     UserCommand.ShowCommand.class,
+    UserCommand.SuspendCommand.class,
+    UserCommand.ResumeCommand.class,
     UserCommand.RemoveCommand.class,
     UserCommand.RestoreCommand.class,
+    UserCommand.ApproveCommand.class,
     UserCommand.RenameCommand.class,
+    UserLinkCommand.class,
     UserCommand.GroupsCommand.class
 })
 public final class UserCommand {
@@ -53,8 +57,8 @@ public final class UserCommand {
 
         private String table(List<UserInfo> users) {
             Instant now = Instant.now();
-            List<String> header =
-                    new ArrayList<>(List.of("NAME", "STATUS", "NODES", "GROUPS", "LAST SIGN-IN", "ISSUER"));
+            List<String> header = new ArrayList<>(
+                    List.of("NAME", "STATUS", "NODES", "GROUPS", "LAST SIGN-IN", "CONFIRMED", "ISSUER"));
             if (printer.isWide()) {
                 header.addAll(List.of("SUBJECT", "ID", "REASON"));
             }
@@ -66,6 +70,7 @@ public final class UserCommand {
                         user.nodes(),
                         TableCellFormatter.join(user.groups()),
                         TimeFormat.formatRelative(user.lastSignIn(), now),
+                        TimeFormat.formatRelative(user.lastConfirmed(), now),
                         Objects.toString(user.issuer(), "local")));
                 if (printer.isWide()) {
                     row.addAll(List.of(user.subject(), user.id(), TableCellFormatter.text(user.cause())));
@@ -96,15 +101,73 @@ public final class UserCommand {
             UserInfo info = details.user();
             return String.join(
                     "\n",
-                    "Name           " + info.name(),
+                    "Name           " + info.name() + (info.nameApproved() ? "" : " (not approved)"),
                     "ID             " + info.id(),
                     "Issuer         " + Objects.toString(info.issuer(), "local"),
                     "Subject        " + info.subject(),
                     "Groups         " + TableCellFormatter.join(info.groups()),
                     "Status         " + info.status().text() + (info.cause() == null ? "" : ": " + info.cause()),
                     "Last sign-in   " + TimeFormat.formatRelative(info.lastSignIn(), Instant.now()),
+                    "Confirmed      " + TimeFormat.formatRelative(info.lastConfirmed(), Instant.now()),
                     "",
                     formatItems(details));
+        }
+    }
+
+    @Command(
+            name = "suspend",
+            description = "End a user's access, and delete nothing. The user's nodes expire, sessions end, and the"
+                    + " credentials and tokens that the user owns or has created stop working.",
+            footer = "  fabric user suspend alice --reason \"laptop stolen\"")
+    static final class SuspendCommand extends SingleUserCommand {
+        @Option(
+                names = "--reason",
+                paramLabel = "TEXT",
+                description = "Reason to show to operators and to record in the audit log.")
+        private String reason = "no reason given";
+
+        @Mixin
+        private RolloutOption rollout = new RolloutOption();
+
+        @Override
+        protected void run() throws IOException {
+            RestFabricClient api = client.api();
+            printer.print(
+                    api.suspendUser(user, reason),
+                    info -> "Suspended user " + info.name() + ", who owns " + pluralize(info.nodes(), "node")
+                            + ". Join rules and temporary tags that the user has set stay in effect.\nTo undo this, run: fabric user resume "
+                            + info.name() + "\n");
+            rollout.report(api, printer);
+        }
+    }
+
+    @Command(
+            name = "resume",
+            description = "End a suspension. The user's nodes, credentials and tokens work again.",
+            footer = "  fabric user resume alice")
+    static final class ResumeCommand extends SingleUserCommand {
+        @Override
+        protected void run() throws IOException {
+            printer.print(
+                    client.api().resumeUser(user),
+                    info -> "Resumed user " + info.name() + (info.cause() == null ? "" : ", but " + info.cause())
+                            + ".\n");
+        }
+    }
+
+    @Command(
+            name = "approve",
+            description = "Approve a name that a user may have chosen, so that the access policy and"
+                    + " applications can rely on it. Check the user's subject first.",
+            footer = {"  fabric user show alice", "  fabric user approve alice"})
+    static final class ApproveCommand extends SingleUserCommand {
+        @Override
+        protected void run() throws IOException {
+            RestFabricClient api = client.api();
+            UserInfo found = api.getUser(user, false).value().user();
+            printer.print(
+                    api.renameUser(found.id(), found.name()),
+                    info -> "Approved the name " + info.name() + " for the subject " + info.subject() + ".\n");
         }
     }
 

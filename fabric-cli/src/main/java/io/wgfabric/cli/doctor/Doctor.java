@@ -309,6 +309,7 @@ final class Doctor {
         findings.addAll(ManagerHealthChecks.checkLogExport(reports));
         if (isPrivileged) {
             findings.addAll(IdentityProviderCheck.run(client, reports));
+            findings.addAll(UserAccessCheck.run(client, reports, clock.instant()));
             findings.addAll(FlowLogCheck.run(client, reports, clock.instant()));
             findings.addAll(OutageCheck.run(client, reports));
         }

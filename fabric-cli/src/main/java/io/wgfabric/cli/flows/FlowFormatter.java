@@ -91,8 +91,8 @@ public final class FlowFormatter {
             lines.add("Warning: the history lacks " + pluralize(result.dropped(), "connection") + " of this period"
                     + result.drops().stream()
                             .limit(MAX_LISTED_DROPS)
-                            .map(drop -> drop.connections() + (drop.source() == null ? "" : " from " + drop.source())
-                                    + " (seen by " + drop.reporter() + ")")
+                            .map(drop -> drop.connections() + " reported by " + drop.reporter()
+                                    + (drop.source() == null ? "" : " as coming from " + drop.source()))
                             .collect(Collectors.joining(", ", ", including ", ".")));
         }
         if (history.problem() != null) {

@@ -114,7 +114,7 @@ public final class CliContextStore {
      */
     public Path userCredentialFile(String name) throws IOException {
         Path target = path(validateName(name));
-        if (Files.exists(target) && OperatorCredentialFile.read(target).signIn() == null) {
+        if (Files.exists(target) && !OperatorCredentialFile.read(target).holdsSession()) {
             throw new IOException("signing in would overwrite the operator credential saved as '" + name
                     + "'; choose another name with --as");
         }

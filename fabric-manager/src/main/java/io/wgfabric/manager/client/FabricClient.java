@@ -109,6 +109,20 @@ public interface FabricClient {
 
     ManagerResponse<NodeInfo> renameNode(String node, NodeName name);
 
+    /**
+     * Gives a peer or device another owner, and restarts its sign-in. Admins only.
+     *
+     * @param owner the ID or approved name of a user; null for no owner
+     */
+    ManagerResponse<NodeInfo> setNodeOwner(String node, @Nullable String owner);
+
+    /**
+     * Extends or ends the sign-in of a user's node.
+     *
+     * @param ttl the lifetime from now on in whole seconds, from zero to {@code signIn.nodes.expiry}
+     */
+    ManagerResponse<NodeInfo> setNodeExpiry(String node, Duration ttl);
+
     /** Replaces all tags of a node. A temporary tag that stays keeps its expiry. */
     default ManagerResponse<NodeInfo> setTags(String node, Set<String> tags) {
         return setTags(node, tags, null);
@@ -168,7 +182,16 @@ public interface FabricClient {
     /** Lets a removed user sign in again. Nothing that was removed comes back. Admins only. */
     ManagerResponse<UserInfo> restoreUser(String user);
 
-    /** Changes the name by which the access policy selects a user. Admins only. */
+    /** Ends all access of a user until {@link #resumeUser}, and deletes nothing. Admins only. */
+    ManagerResponse<UserInfo> suspendUser(String user, String reason);
+
+    /** Ends the suspension of a user. Admins only. */
+    ManagerResponse<UserInfo> resumeUser(String user);
+
+    /** Moves a user to another account at an identity provider; see {@link io.wgfabric.core.UserDirectory#link}. Admins only. */
+    ManagerResponse<UserInfo> linkUser(String user, String issuer, String subject);
+
+    /** Changes and approves the name by which the access policy selects a user. Admins only. */
     ManagerResponse<UserInfo> renameUser(String user, String name);
 
     /** Replaces the groups of a user who does not come from the identity provider. */

@@ -3,7 +3,7 @@ import { get, mutate, redeem, sendAs } from "./api.js";
 import { copy } from "./clipboard.js";
 import { addDeviceForm } from "./devices.js";
 import { confirmDialog, notify, runAction } from "./dialog.js";
-import { button, count, el, mono, properties, relativeTime, render, status, twoLines } from "./dom.js";
+import { button, count, download, el, mono, properties, relativeTime, render, status, twoLines } from "./dom.js";
 import { redirectToProvider } from "./provider.js";
 import { table } from "./table.js";
 
@@ -70,13 +70,24 @@ async function showApproval(user) {
     el("div", { class: "row" }, button("Cancel", "cancel", () => showDevices()), button("Approve", "approve", approve, "main")));
 }
 
+/** A WireGuard app cannot warn of an expiry, so the user's calendar does (RFC 5545). */
+function downloadReminder(node) {
+  const stamp = (time) => new Date(time).toISOString().replace(/[-:]|\.\d+/g, "");
+  download(`renew-${node.name}.ics`, ["BEGIN:VCALENDAR", "VERSION:2.0", "PRODID:-//WireGuard Fabric//EN", "BEGIN:VEVENT",
+    `UID:${node.id}-${stamp(node.expires)}`, `DTSTAMP:${stamp(Date.now())}`, `DTSTART:${stamp(node.expires)}`,
+    `SUMMARY:VPN access of ${node.name} expires`, `DESCRIPTION:Renew it at ${location.origin}${location.pathname}#account`,
+    "BEGIN:VALARM", "ACTION:DISPLAY", "DESCRIPTION:Renew your VPN access", "TRIGGER:-P3D", "END:VALARM", "END:VEVENT", "END:VCALENDAR", ""].join("\r\n"));
+}
+
 function deviceActions(node, refresh) {
   const change = (method, suffix, outcome) => runAction(() => call(method, `/nodes/${node.id}${suffix}`).then(refresh), `${node.name} ${outcome}`);
   const remove = async () =>
     await confirmDialog(`Remove ${node.name}?`, "The device will lose its access. To use it again, you will have to add it again.", "Remove", [], true)
     && change("DELETE", "", "removed");
   return el("span", { class: "buttons", role: "group", "aria-label": `Actions for ${node.name}` },
-    button("Renew", `${node.id} renew`, () => change("POST", "/renew", "renewed")), button("Remove", `${node.id} remove`, remove, "danger"));
+    button("Renew", `${node.id} renew`, () => change("POST", "/renew", "renewed")),
+    node.role === "device" && node.expires && node.status !== "expired" && button("Add to calendar", `${node.id} calendar`, () => downloadReminder(node)),
+    button("Remove", `${node.id} remove`, remove, "danger"));
 }
 
 /** The name is the only free text in the request, so it is the cause of any validation error. */
@@ -120,7 +131,8 @@ function showDevices(confirmation) {
     }
     lastFingerprint = fingerprint;
     render(rows,
-      account.user.cause && el("p", { class: "notice grave" }, `Your devices have no access: ${account.user.cause}`),
+      account.user.cause && el("p", { class: "notice grave" }, `${account.user.accessEnds ? "Your devices may lose access" : "Your devices have no access"}: ${account.user.cause}`),
+      ...account.nodes.filter((node) => node.expiresSoon).map((node) => el("p", { class: "notice mild" }, `${node.name} expires soon. Select Renew to keep its access.`)),
       table(`${account.nodes.length} of at most ${count(account.maxNodes, "device")}`, ["Name", "Status", "Address", "Added", "Expires", "Actions"],
         account.nodes.map((node) => [twoLines(node.name, node.os), status(node.status), mono(node.addresses[0]),
           relativeTime(node.joined), relativeTime(node.expires), deviceActions(node, draw)]),

@@ -39,7 +39,7 @@ function flowTable(caption, { records, truncated }, emptyText, columns = Object.
 
 /** Returns each reason why a connection may be missing from a result, and the period that the history covers. */
 function coverage({ dropped, drops, history: { enabled, since, problem } }) {
-  const largest = drops.slice(0, MAX_LISTED_DROPS).map(({ connections, source, reporter }) => `${connections}${source ? ` from ${source}` : ""} (seen by ${reporter})`);
+  const largest = drops.slice(0, MAX_LISTED_DROPS).map(({ connections, source, reporter }) => `${connections} reported by ${reporter}${source ? ` as coming from ${source}` : ""}`);
   return [
     problem && notice("grave", problem),
     dropped > 0 && notice("mild", `The history lacks ${count(dropped, "connection")} of this period, including ${largest.join(", ")}.`),

@@ -42,6 +42,23 @@ async function restore(user) {
   return confirmed && runAction(() => mutate("POST", userPath(user.id, "/restore")), `${user.name} restored`);
 }
 
+async function suspend(user) {
+  const values = await confirmDialog(`Suspend ${user.name}?`, "The user’s nodes, sessions, credentials and tokens will stop working until you resume the user. Nothing is deleted.", "Suspend",
+    [field("Reason", input("reason", { required: true }))], true);
+  return values && runAction(() => mutate("POST", userPath(user.id, "/suspend"), { reason: values.reason }), `${user.name} suspended`);
+}
+
+async function resume(user) {
+  const confirmed = await confirmDialog(`Resume ${user.name}?`, "The user’s nodes, credentials and tokens will work again.", "Resume");
+  return confirmed && runAction(() => mutate("POST", userPath(user.id, "/resume")), `${user.name} resumed`);
+}
+
+async function approveName(user) {
+  const confirmed = await confirmDialog(`Approve the name ${user.name}?`,
+    `The user may have chosen this name. Check that the subject ${user.subject} is the account of the person whom you expect.`, "Approve");
+  return confirmed && runAction(() => mutate("PUT", userPath(user.id, "/name"), { name: user.name }), "Name approved");
+}
+
 async function rename(user) {
   const values = await confirmDialog(`Rename ${user.name}`, "The access policy selects users by name. This user’s nodes will lose the access of the old name and gain that of the new one.", "Rename",
     [field("Name", input("name", { value: user.name, required: true }))]);
@@ -59,7 +76,9 @@ function actionButtons(user, context) {
   const isRemoved = user.status === "removed";
   return [
     context.canWrite && !user.issuer && !isRemoved && create("Edit groups", editGroups),
+    context.isAdmin && !user.nameApproved && !isRemoved && create("Approve name", approveName),
     context.isAdmin && create("Rename", rename),
+    context.isAdmin && !isRemoved && (user.status === "suspended" ? create("Resume", resume) : create("Suspend", suspend, "danger")),
     context.isAdmin && (isRemoved ? create("Restore", restore) : create("Remove", remove, "danger"))];
 }
 
@@ -75,17 +94,19 @@ export function mount(container, context) {
       const { user, items } = found;
       // From now on, follow this user through a rename.
       idOrName = user.id;
-      context.setTitle(user.name, status(user.status), " ", user.status === "suspended" && user.cause);
+      context.setTitle(user.name, status(user.status), " ", user.status !== "removed" && user.cause);
       render(context.toolbar, ...actionButtons(user, context));
       render(container,
         properties("Details", [
           ["ID", copyable(user.id)],
+          ["Name", user.nameApproved ? "Approved" : "Not approved, so the access policy cannot select it"],
           ["Issuer", user.issuer ?? "None (local user)"],
           ["Subject", user.issuer && copyable(user.subject)],
           ["Groups", user.groups.length > 0 ? tagList(user.groups) : "None"],
           ["Owned nodes", link(count(user.nodes, "node"), "nodes", { owner: user.name })],
           ["Created", relativeTime(user.created)],
           ["Last sign-in", user.lastSignIn && relativeTime(user.lastSignIn)],
+          ["Last confirmed", user.lastConfirmed && relativeTime(user.lastConfirmed)],
         ]),
         el("div", { class: "bar" }, el("h2", {}, "Owned and created"), link("View in audit log", "audit", { text: user.name })),
         table(count(items.length, "item"), ["Name", "Type", "Relation", "Expires"],

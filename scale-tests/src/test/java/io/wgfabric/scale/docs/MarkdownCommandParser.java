@@ -1,5 +1,7 @@
 package io.wgfabric.scale.docs;
 
+import io.wgfabric.scale.identity.SimulatedProviderMain;
+import io.wgfabric.simulation.internal.machine.JavaCommandLineBuilder;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,6 +33,8 @@ import java.util.regex.Pattern;
  *       192.168.7.9 and the public address 203.0.113.10.
  *   <li>{@code <!-- jwt: HOST FILE ISSUER AUDIENCE SUBJECT -->} writes a JWT to a file, and the public key of all the
  *       page's JWTs to {@code jwks.json}.
+ *   <li>{@code <!-- provider: id -->} starts a {@link SimulatedProviderMain} at {@code https://id.example.net}, whose CA is in
+ *       {@code provider.pem}. {@code ./browse HOST PATH} then signs in to a manager as a browser does, and prints the response.
  *   <li>{@code <!-- crash: m1 m2 -->} kills all processes of the hosts and deletes their WireGuard interfaces.
  *   <li>{@code <!-- renumber: m1 m2 -->} moves the hosts from 10.77.0.x to 10.78.0.x.
  * </ul>
@@ -62,6 +66,21 @@ final class MarkdownCommandParser {
             claims=$(printf '{"iss": "%s", "aud": "%s", "sub": "%s", "exp": %s}' $2 $3 $4 $(date -d 1hour +%s) | encode)
             signed=$(printf '{"alg": "RS256"}' | encode).$claims
             echo $signed.$(printf $signed | openssl dgst -sha256 -sign issuer.key | encode) >$1
+            """;
+
+    private static final String PROVIDER_SCRIPT = """
+            set -e
+            test -e provider.p12 || {
+              openssl req -x509 -newkey rsa:2048 -nodes -keyout provider.key -out provider.pem -subj /CN=provider \\
+                -addext 'subjectAltName=DNS:*.example.net'
+              openssl pkcs12 -export -inkey provider.key -in provider.pem -passout pass:test -out provider.p12
+            }
+            cat >browse <<'EOF'
+            url=$(curl -fsk -c cookies "https://$1.example.net:7443/v1/sign-in?begin=browser" | jq -r .authorizationUrl)
+            curl -sk -b cookies "https://$1.example.net:7443$2" --json "$(curl -fsk "$url")"
+            EOF
+            chmod +x browse
+            setsid -f '%s' >"$(hostname).log" 2>&1
             """;
 
     private final Path file;
@@ -146,6 +165,7 @@ final class MarkdownCommandParser {
             case "lan" -> List.of(new Setup(Entry.of(argument + "$ " + LAN_SCRIPT), false));
             case "jwt" ->
                 List.of(new Setup(Entry.of(argument.replaceFirst(" ", "\\$ set -- ") + "\n" + JWT_SCRIPT), false));
+            case "provider" -> startProvider(argument);
             case "crash" -> words(argument).stream().map(Crash::new).toList();
             case "renumber" -> words(argument).stream().map(Renumber::new).toList();
             default -> List.of();
@@ -164,6 +184,15 @@ final class MarkdownCommandParser {
                 .toList();
         String command = "cat >" + name + " <<'EOF'\n" + String.join("\n", content) + "\nEOF";
         return new Setup(Entry.of(steps.get(steps.size() - 1).host() + "$ " + command), false);
+    }
+
+    /** Returns the steps of the directive {@code provider}. */
+    static List<Setup> startProvider(String host) {
+        String command =
+                String.join("' '", JavaCommandLineBuilder.forMainClass(SimulatedProviderMain.class, "provider.p12"));
+        return List.of(
+                new Setup(Entry.of(host + "$ " + PROVIDER_SCRIPT.formatted(command)), false),
+                new Setup(Entry.of(host + "$ curl -fsk https://" + host + ".example.net/keys"), true));
     }
 
     private List<Setup> clusterSetup(String description) {

@@ -132,7 +132,17 @@ final class RunbookTest {
 
     @Tag("identity")
     @ParameterizedTest
-    @ValueSource(strings = {"operators", "single-sign-on", "employee-devices", "off-boarding", "workload-identity"})
+    @ValueSource(
+            strings = {
+                "operators",
+                "single-sign-on",
+                "employee-devices",
+                "off-boarding",
+                "help-desk",
+                "change-identity-provider",
+                "restore-with-employees",
+                "workload-identity"
+            })
     void identity(String page) throws IOException {
         run(page);
     }

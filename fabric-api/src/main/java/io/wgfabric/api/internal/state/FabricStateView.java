@@ -2,6 +2,7 @@ package io.wgfabric.api.internal.state;
 
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Revision;
@@ -139,6 +140,9 @@ public interface FabricStateView {
 
     /** Returns the user with an ID or name. */
     Optional<User> user(String idOrName);
+
+    /** Returns why a credential does not work, because a user on whom it depends has no access. Empty if it works. */
+    Optional<Message> credentialProblem(Operator operator);
 
     /** Returns the join rules, in the order in which they are tried. */
     List<JoinRule.StoredJoinRule> joinRules();

@@ -13,6 +13,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -32,6 +33,8 @@ import org.jspecify.annotations.Nullable;
  *     one
  * @param recheck how often an account is revalidated, from 5 seconds to 1 hour; an account that is disabled at the
  *     provider loses access within this time
+ * @param maxUnconfirmed how long a user's nodes, credentials and tokens keep their access while the rechecks fail, from 5
+ *     seconds to 30 days
  * @param ca the PEM certificates that the provider's TLS certificate must chain to, at most 16 KiB; null for the Java
  *     trust store
  * @param clientAuthMethod how managers send the client secret; null for a public client (RFC 6749 section 2.1)
@@ -45,6 +48,7 @@ public record IdentityProvider(
         String groupsClaim,
         Map<String, OperatorRole> roles,
         Duration recheck,
+        Duration maxUnconfirmed,
         @Nullable String ca,
         @Nullable ClientAuthMethod clientAuthMethod,
         @Nullable Map<String, String> authorizationParameters,
@@ -53,6 +57,26 @@ public record IdentityProvider(
     private static final int MAX_ITEMS = 100;
     private static final Duration MIN_RECHECK = Duration.ofSeconds(5);
     private static final Duration MAX_RECHECK = Duration.ofHours(1);
+    private static final Duration MAX_UNCONFIRMED = Duration.ofDays(30);
+
+    /** The standard claims that users can often edit, and that need not be unique (OpenID Connect Core 1.0 section 5.7). */
+    private static final Set<String> PROFILE_CLAIMS = Set.of(
+            "name",
+            "given_name",
+            "middle_name",
+            "family_name",
+            "nickname",
+            "preferred_username",
+            "phone_number",
+            "profile",
+            "picture",
+            "website",
+            "gender",
+            "birthdate",
+            "zoneinfo",
+            "locale",
+            "address");
+
     private static final Pattern SECURE_URL_PATTERN = Pattern.compile(
             "(https://[A-Za-z0-9.:\\[\\]-]+|http://(127\\.0\\.0\\.1|localhost|\\[::1])(:[0-9]+)?)(/[!-~]*)?");
 
@@ -69,10 +93,12 @@ public record IdentityProvider(
      * @param groups the groups whose members may own nodes, 1 to 100
      * @param maxPerUser how many nodes each of them may own, 1 to 1,000
      * @param expiry how long a node has access after its owner has signed in for it, 10 seconds to 366 days
-     * @param trustNames whether users cannot choose their names at the provider, so that a new user may have a name to which
-     *     the access policy already refers
+     * @param trustNames whether users cannot choose their {@code preferred_username} at the provider, so that it needs no approval
+     * @param deviceFlow whether a user may also approve a node with a code on the provider's page (RFC 8628)
      */
-    public record UserNodes(SortedSet<String> groups, int maxPerUser, Duration expiry, boolean trustNames) {
+    public record UserNodes(
+            SortedSet<String> groups, int maxPerUser, Duration expiry, boolean trustNames, boolean deviceFlow) {
+        private static final Duration MAX_WARNING_PERIOD = Duration.ofDays(7);
         private static final int MAX_PER_USER = 1_000;
         private static final Duration MIN_EXPIRY = Duration.ofSeconds(10);
 
@@ -90,6 +116,11 @@ public record IdentityProvider(
             if (expiry.compareTo(MIN_EXPIRY) < 0 || expiry.compareTo(ClusterLimits.MAX_GRANT_DURATION) > 0) {
                 throw new IllegalArgumentException("the expiry of users' nodes must be from 10 seconds to 366 days");
             }
+        }
+
+        /** Returns how long before a node's expiry its owner is warned. */
+        public Duration warningPeriod() {
+            return Collections.min(List.of(expiry.dividedBy(4), MAX_WARNING_PERIOD));
         }
     }
 
@@ -124,7 +155,7 @@ public record IdentityProvider(
     public IdentityProvider {
         scopes = List.copyOf(scopes);
         roles = Collections.unmodifiableMap(new TreeMap<>(Map.copyOf(roles)));
-        if (issuer.length() > MAX_LENGTH || !isSecureUrl(issuer)) {
+        if (!isValidIssuer(issuer)) {
             throw new IllegalArgumentException(
                     "invalid issuer: expected an HTTPS URL such as https://id.example.net/realms/staff");
         }
@@ -163,6 +194,13 @@ public record IdentityProvider(
                     "the interval for revalidating user accounts with the identity provider (recheckSeconds)"
                             + " must be between 5 seconds and 1 hour");
         }
+        if (maxUnconfirmed.compareTo(MIN_RECHECK) < 0 || maxUnconfirmed.compareTo(MAX_UNCONFIRMED) > 0) {
+            throw new IllegalArgumentException("maxUnconfirmed must be from 5 seconds to 30 days");
+        }
+        if (PROFILE_CLAIMS.contains(groupsClaim.split("\\.", -1)[0])) {
+            throw new IllegalArgumentException("groupsClaim cannot be '" + groupsClaim
+                    + "', which users may be able to choose;" + " to select single users, use 'email' or 'sub'");
+        }
     }
 
     /** Returns whether other settings name the same client at the same provider, authenticated by the same CA. */
@@ -171,6 +209,11 @@ public record IdentityProvider(
                 && issuer.equals(other.issuer)
                 && client.equals(other.client)
                 && Objects.equals(ca, other.ca);
+    }
+
+    /** Returns whether a text can be the {@link #issuer}. */
+    public static boolean isValidIssuer(String issuer) {
+        return issuer.length() <= MAX_LENGTH && isSecureUrl(issuer);
     }
 
     /** Returns whether a URL is safe from interception. It must use HTTPS, or HTTP on a loopback address. */

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * @param issuer the exact value of the {@code iss} claim
  * @param audience a value that the {@code aud} claim must contain
  * @param claims the pattern that each claim must match, in which {@code *} stands for any text. A name that starts with a
- *     slash is a JSON Pointer (RFC 6901). A pattern for {@code sub} is required, and must not start with {@code *}
+ *     slash is a JSON Pointer (RFC 6901). A pattern for {@code sub} is required, and must name the
+ *     organization before its first {@code *}, as in {@code repo:acme/*}
  * @param tags the tags that the nodes get
  * @param jwks the issuer's public keys as a JWK set (RFC 7517), at most 16 KiB; absent to discover them from the issuer
  * @param ca the PEM certificates that the issuer's TLS certificate must chain to; absent for the Java trust store
@@ -31,6 +33,13 @@ public record JoinRule(
         SortedSet<String> tags,
         @Nullable String jwks,
         @Nullable String ca) {
+    /**
+     * A subject without a wildcard, or with two complete parts before the first. On a shared platform, the first part is the
+     * type of the subject, and the second is the customer. A UUID in braces identifies a customer by itself.
+     */
+    private static final Pattern RESTRICTED_SUBJECT =
+            Pattern.compile("[^*]+|(([^*:/]++[:/]++){2}|\\{[0-9a-f-]{36}}:).*");
+
     private static final int MAX_CLAIMS = 16;
     private static final int MAX_DOCUMENT_LENGTH = 16 << 10;
 
@@ -50,8 +59,9 @@ public record JoinRule(
         String subject = claims == null ? null : claims.get("sub");
         require(
                 name,
-                subject != null && !subject.startsWith("*"),
-                "claims.sub is required and must not start with *, or every workload of the issuer could join");
+                subject != null && RESTRICTED_SUBJECT.matcher(subject).matches(),
+                "claims.sub is required, and must name your organization before any *, as in repo:acme/*;"
+                        + " otherwise the workloads of the issuer's other customers could join");
         require(name, claims.size() <= MAX_CLAIMS, "it can have at most " + MAX_CLAIMS + " claims");
         require(
                 name,

@@ -279,7 +279,11 @@ public record Node(
         return new Node(id, name, tags, renewed, status, keyState, connectivity, nameOrigin);
     }
 
-    public Node withOwner(NodeOwner owner) {
+    public Node withOwner(@Nullable NodeOwner owner) {
+        return withOrigin(owner, enrollment.provenance);
+    }
+
+    public Node withOrigin(@Nullable NodeOwner owner, @Nullable Provenance provenance) {
         var owned = new Enrollment(
                 role(),
                 addresses(),
@@ -289,7 +293,7 @@ public record Node(
                 enrollment.grace,
                 enrollment.ttl,
                 owner,
-                enrollment.provenance);
+                provenance);
         return new Node(id, name, tags, owned, status, keyState, connectivity, nameOrigin);
     }
 

@@ -50,11 +50,6 @@ public record Operator(
         return expires == null || now.isBefore(expires);
     }
 
-    /** Returns whether this is an admin credential that does not expire. The last one cannot be revoked by itself. */
-    public boolean isPermanentAdmin() {
-        return role == OperatorRole.ADMIN && expires == null;
-    }
-
     public Operator withProvenance(Provenance origin) {
         return new Operator(id, name, role, secretHash, tags, owner, expires, origin);
     }

@@ -199,4 +199,27 @@ public record Token(
                 owner,
                 provenance);
     }
+
+    /** Returns a copy that refers to a user by a new ID. */
+    public Token withUserReplaced(String oldId, String newId) {
+        return new Token(
+                id,
+                role,
+                created,
+                notBefore,
+                expires,
+                uses,
+                used,
+                tags,
+                address,
+                ephemeral,
+                revoked,
+                nodes,
+                needsApproval,
+                grace,
+                name,
+                oldId.equals(owner) ? newId : owner,
+                origin,
+                provenance.withUserReplaced(oldId, newId));
+    }
 }

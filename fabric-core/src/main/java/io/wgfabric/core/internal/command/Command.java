@@ -388,7 +388,57 @@ public sealed interface Command {
         }
     }
 
-    /** Changes the name by which the access policy selects a user, who is given by ID. */
+    /** Ends all access of a user, who is given by ID, until {@link ResumeUser}. Deletes nothing. */
+    record SuspendUser(String user, String reason) implements Command {
+        public SuspendUser {
+            Objects.requireNonNull(user);
+            Objects.requireNonNull(reason);
+        }
+    }
+
+    /** Ends the suspension of a user, who is given by ID. */
+    record ResumeUser(String user) implements Command {
+        public ResumeUser {
+            Objects.requireNonNull(user);
+        }
+    }
+
+    /**
+     * Moves a user, who is given by ID or approved name, to another account. If that account has signed in already, the two users become one
+     * with the first one's name. The user's ID changes.
+     */
+    record LinkUser(String user, String issuer, String subject) implements Command {
+        public LinkUser {
+            Objects.requireNonNull(user);
+            Objects.requireNonNull(issuer);
+            Objects.requireNonNull(subject);
+        }
+    }
+
+    /**
+     * Gives a peer or device another owner, and restarts its sign-in.
+     *
+     * @param owner the ID or approved name of a user; null for no owner
+     */
+    record SetNodeOwner(NodeId node, @Nullable String owner) implements Command {
+        public SetNodeOwner {
+            Objects.requireNonNull(node);
+        }
+    }
+
+    /**
+     * Extends or ends the sign-in of a user's node.
+     *
+     * @param ttl the lifetime from now on, from zero to the expiry in the sign-in settings
+     */
+    record SetNodeExpiry(NodeId node, Duration ttl) implements Command {
+        public SetNodeExpiry {
+            Objects.requireNonNull(node);
+            Objects.requireNonNull(ttl);
+        }
+    }
+
+    /** Changes and approves the name by which the access policy selects a user, who is given by ID. */
     record RenameUser(String user, String name) implements Command {
         public RenameUser {
             Objects.requireNonNull(user);

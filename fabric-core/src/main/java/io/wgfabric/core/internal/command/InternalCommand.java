@@ -14,6 +14,7 @@ import io.wgfabric.api.internal.state.KeyRotation;
 import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.internal.state.OperatorId;
 import io.wgfabric.api.internal.state.PresharedKeyState;
+import io.wgfabric.api.internal.state.ProviderAccount;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
@@ -416,14 +417,26 @@ public sealed interface InternalCommand extends Command.Internal {
         }
     }
 
-    /** Records the groups and the encrypted refresh token of the acting user, who has signed in to own nodes. */
-    record SignInUser(String user, SortedSet<String> groups, Bytes refreshToken) implements InternalCommand {
+    /**
+     * Records that the acting user has signed in: to the web UI, to the CLI or for a node.
+     *
+     * @param refreshToken encrypted; null if the provider has issued none
+     * @param nameVerified whether the provider vouches for the actor's name
+     */
+    record SignInUser(
+            String user, SortedSet<String> groups, @Nullable Bytes refreshToken, boolean nameVerified)
+            implements InternalCommand {
         public SignInUser {
             Objects.requireNonNull(user);
             Objects.requireNonNull(groups);
-            Objects.requireNonNull(refreshToken);
         }
     }
+
+    /** Adds an audit entry for a web UI session that the acting operator credential has opened. */
+    record OpenSession() implements InternalCommand {}
+
+    /** Adds an audit entry for a backup that the actor downloads. */
+    record DownloadBackup() implements InternalCommand {}
 
     /** Creates a single-use token for a peer or device that the acting user will own. */
     record EnrollNode(TokenId token, NodeRole role) implements InternalCommand {
@@ -448,32 +461,29 @@ public sealed interface InternalCommand extends Command.Internal {
     }
 
     /**
-     * Records that the identity provider's response about a user has changed.
+     * The result of checking a user at the identity provider.
      *
-     * @param session the sign-in that was checked
-     * @param groups the user's groups; null if the provider has refused the refresh
+     * @param signIn the revision of the sign-in that was checked
+     * @param groups the user's groups; null if they are unchanged or unknown
+     * @param refreshToken the encrypted token that replaces the previous one; null if that stays valid
      */
-    record RecheckUser(
-            String user, Revision session, @Nullable SortedSet<String> groups) implements InternalCommand {
-        public RecheckUser {
+    record UserCheck(
+            String user,
+            Revision signIn,
+            ProviderAccount.CheckResult result,
+            @Nullable SortedSet<String> groups,
+            @Nullable Bytes refreshToken) {
+        public UserCheck {
             Objects.requireNonNull(user);
-            Objects.requireNonNull(session);
+            Objects.requireNonNull(signIn);
+            Objects.requireNonNull(result);
         }
     }
 
-    /** The encrypted refresh token that replaces the previous one of a user's sign-in. */
-    record RefreshToken(String user, Revision session, Bytes token) {
-        public RefreshToken {
-            Objects.requireNonNull(user);
-            Objects.requireNonNull(session);
-            Objects.requireNonNull(token);
-        }
-    }
-
-    /** Stores the refresh tokens that the provider has rotated. Those of replaced sign-ins are ignored. */
-    record StoreRefreshTokens(List<RefreshToken> tokens) implements InternalCommand {
-        public StoreRefreshTokens {
-            tokens = List.copyOf(tokens);
+    /** Records the results of checks. Those of replaced sign-ins are ignored. */
+    record RecheckUsers(List<UserCheck> checks) implements InternalCommand {
+        public RecheckUsers {
+            checks = List.copyOf(checks);
         }
     }
 

@@ -6,7 +6,6 @@ import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.api.internal.state.SigningKeyType;
-import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
@@ -32,7 +31,7 @@ public final class IdentityProviderStore {
 
     private static final SecureRandom RANDOM = new SecureRandom();
 
-    private record SessionKey(Bytes salt, SecretCipher cipher) {}
+    private record SessionKey(Bytes salt, long epoch, SecretCipher cipher) {}
 
     private final FabricStateReplica fabric;
     private final ClusterKeyring keyring;
@@ -99,6 +98,7 @@ public final class IdentityProviderStore {
     /**
      * Returns the cipher for users' CLI sessions, which is the same on all managers. Deriving it takes the sealing key
      * and the encrypted CA key, so forging a session is as hard as stealing the CA. Rotating either key replaces it.
+     * So does a new epoch, whose state may have forgotten that a session has ended.
      */
     public SecretCipher sessionCipher() {
         FabricStateView view = fabric.view();
@@ -106,16 +106,12 @@ public final class IdentityProviderStore {
         Bytes salt = view.sealedSecret(SigningKeyNames.keyName(SigningKeyType.CA, generation))
                 .orElseThrow();
         SessionKey key = sessionKey;
-        if (key == null || !key.salt().equals(salt)) {
-            key = new SessionKey(salt, keyring.sealer(view).derive("user session 1 " + salt.hex()));
+        long epoch = view.cluster().orElseThrow().epoch();
+        if (key == null || !key.salt().equals(salt) || key.epoch() != epoch) {
+            key = new SessionKey(salt, epoch, keyring.sealer(view).derive("user session " + epoch + " " + salt.hex()));
             sessionKey = key;
         }
         return key.cipher();
-    }
-
-    /** Returns the record of a user in this manager's copy of the state. */
-    public Optional<User> user(String id) {
-        return fabric.view().user(id);
     }
 
     /** Encrypts a refresh token, so that it can be decrypted only for the same user. */

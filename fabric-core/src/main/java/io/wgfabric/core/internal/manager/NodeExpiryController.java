@@ -81,7 +81,8 @@ final class NodeExpiryController {
                             new InternalCommand.ExpireSignIn(node.id())));
         }
         Instant expires = node.expires();
-        if (expires != null && isDue(view, node, expires)) {
+        // A device can choose its lifetime, which must not end a quarantine.
+        if (expires != null && !node.isQuarantined() && isDue(view, node, expires)) {
             String request = "expired:" + node.id() + ":" + view.revision();
             pending.put(node.id(), submitter.submit(request, new RemoveNode(node.id(), MessageCode.EXPIRED.with())));
         }

@@ -2,6 +2,7 @@ package io.wgfabric.core.internal.replica;
 
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Revision;
@@ -213,5 +214,11 @@ public record ReplicatedStateView(FabricState state) implements FabricStateView 
     @Override
     public List<TagGrant> tagGrants() {
         return state.access().tagGrants();
+    }
+
+    @Override
+    public Optional<Message> credentialProblem(Operator operator) {
+        return Optional.ofNullable(state.access()
+                .credentialProblem(operator, cluster().map(Cluster::provider).orElse(null)));
     }
 }

@@ -10,6 +10,7 @@ import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.ProviderAccount;
 import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.node.NodeOwner;
 import io.wgfabric.api.security.AccessItem;
@@ -21,6 +22,7 @@ import io.wgfabric.core.internal.replica.ReplicatedStateView;
 import io.wgfabric.core.internal.state.model.AccessInventory;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -30,6 +32,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** Manages users through the commands of the state machine. Its static methods serve the REST API's reads. */
 public final class DefaultUserDirectory implements UserDirectory {
@@ -60,6 +63,37 @@ public final class DefaultUserDirectory implements UserDirectory {
     @Override
     public CompletionStage<UserInfo> restore(Actor actor, RequestId request, String user) {
         return update(actor, request, user, Command.RestoreUser::new);
+    }
+
+    @Override
+    public CompletionStage<UserInfo> suspend(Actor actor, RequestId request, String user, String reason) {
+        return update(actor, request, user, id -> new Command.SuspendUser(id, reason));
+    }
+
+    @Override
+    public CompletionStage<UserInfo> resume(Actor actor, RequestId request, String user) {
+        return update(actor, request, user, Command.ResumeUser::new);
+    }
+
+    @Override
+    public CompletionStage<UserInfo> link(Actor actor, RequestId request, String user, String issuer, String subject) {
+        Objects.requireNonNull(user, "user");
+        String newId = User.idOf(issuer, subject);
+        // A retry by name finds the user under the new ID, and must not submit another command.
+        return requests.execute(() -> requests.read(view -> view.user(user))
+                .thenCompose(found ->
+                        found.filter(current -> current.id().equals(newId)).isPresent()
+                                ? requests.read(view -> describer(view).apply(find(view, newId)))
+                                : requests.write(
+                                        actor,
+                                        request,
+                                        () -> new Command.LinkUser(
+                                                found.filter(User::nameApproved)
+                                                        .map(User::id)
+                                                        .orElse(user),
+                                                issuer,
+                                                subject),
+                                        view -> describer(view).apply(find(view, newId)))));
     }
 
     @Override
@@ -104,22 +138,58 @@ public final class DefaultUserDirectory implements UserDirectory {
                 .map(Node::owner)
                 .filter(Objects::nonNull)
                 .collect(Collectors.toMap(NodeOwner::id, owner -> 1, Integer::sum));
-        return user -> {
-            User.Session session = user.session();
-            // An operator who has never signed in for a node has nothing to suspend.
-            Message problem = session == null && user.removed() == null ? null : user.accessProblem(provider);
-            UserInfo.Status status = problem == null ? UserInfo.Status.ACTIVE : UserInfo.Status.SUSPENDED;
-            return new UserInfo(
-                    user.id(),
-                    user.name(),
-                    user.isLocal() ? null : user.issuer(),
-                    user.subject(),
-                    user.groups(),
-                    user.removed() == null ? status : UserInfo.Status.REMOVED,
-                    problem == null ? null : problem.toString(),
-                    user.created(),
-                    session == null ? null : session.started(),
-                    nodes.getOrDefault(user.id(), 0));
-        };
+        return user -> describe(user, provider, nodes.getOrDefault(user.id(), 0));
+    }
+
+    private static UserInfo describe(User user, @Nullable IdentityProvider provider, int nodes) {
+        ProviderAccount account = user.account();
+        Message cause = nodes == 0 && user.role(provider).isPresent() ? null : user.accessProblem(provider);
+        UserInfo.Status status = status(user, provider);
+        Instant deadline = status == UserInfo.Status.UNCONFIRMED && account != null && provider != null
+                ? account.deadline(provider.maxUnconfirmed())
+                : null;
+        if (user.suspension() != null) {
+            cause = Message.text(user.suspension());
+        } else if (cause == null && account != null && deadline != null) {
+            MessageCode code =
+                    account.isInGracePeriod() ? MessageCode.USER_IN_GRACE_PERIOD : MessageCode.USER_CHECKS_FAILING;
+            cause = code.with(deadline.truncatedTo(ChronoUnit.SECONDS));
+        }
+        return new UserInfo(
+                user.id(),
+                user.name(),
+                user.nameApproved(),
+                user.isLocal() ? null : user.issuer(),
+                user.subject(),
+                user.groups(),
+                status,
+                cause == null ? null : cause.toString(),
+                user.created(),
+                account == null || account.signIn() == null
+                        ? null
+                        : account.signIn().time(),
+                account == null ? null : account.lastConfirmed(),
+                deadline,
+                nodes);
+    }
+
+    /** Returns a user's status under the given settings. */
+    public static UserInfo.Status status(User user, @Nullable IdentityProvider provider) {
+        if (user.removed() != null) {
+            return UserInfo.Status.REMOVED;
+        }
+        if (user.suspension() != null) {
+            return UserInfo.Status.SUSPENDED;
+        }
+        ProviderAccount.State state = user.account() == null
+                ? ProviderAccount.State.CONFIRMED
+                : user.account().state();
+        if (user.role(provider).isPresent() || user.accessProblem(provider) == null) {
+            return state == ProviderAccount.State.CONFIRMED ? UserInfo.Status.ACTIVE : UserInfo.Status.UNCONFIRMED;
+        }
+        boolean hasLapsed = state == ProviderAccount.State.LAPSED
+                && provider != null
+                && provider.issuer().equals(user.issuer());
+        return hasLapsed ? UserInfo.Status.UNCONFIRMED : UserInfo.Status.INACTIVE;
     }
 }

@@ -44,8 +44,7 @@ final class AccessPolicyHandler {
         if (error.isPresent()) {
             return rejected(SUBJECT, Reason.INVALID, error.get());
         }
-        CommandHandlerResult unapproved =
-                policy == null ? null : NameGuard.validateReferences(tx, SUBJECT, policy.nodeNames());
+        CommandHandlerResult unapproved = policy == null ? null : NameGuard.validateReferences(tx, SUBJECT, policy);
         if (unapproved != null) {
             return unapproved;
         }

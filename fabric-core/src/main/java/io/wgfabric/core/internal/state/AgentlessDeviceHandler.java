@@ -245,7 +245,7 @@ public final class AgentlessDeviceHandler {
             return rejection;
         }
         JoinHandler.consumeToken(tx, token, id);
-        NodeOwner owner = UserHandler.ownerFor(tx, token);
+        NodeOwner owner = NodeOwnerHandler.ownerFor(tx, token);
         tx.addNode(new Node(
                 id,
                 name,

@@ -77,6 +77,7 @@ final class ClusterLifecycleHandler {
                 .forEach(manager -> SubnetRoutingHandler.failOverRoutes(tx, manager));
         KeyRotationHandler.resumeWaiting(tx);
         PresharedKeyHandler.deleteUnusedSecrets(tx);
+        UserAccountHandler.startGracePeriod(tx);
         tx.cluster = cluster.withEpoch(command.epoch());
         tx.events.add(new Event.ClusterRecovered(command.epoch()));
         Object removed = removedManagers.isEmpty() ? MessageCode.NONE : String.join(", ", removedManagers);

@@ -54,7 +54,8 @@ final class ClusterTimeResetHandler {
             clampNodeTimes(tx, now, releasedEarly);
             clampOtherTimes(tx, now);
             clampGrants(tx, now);
-            UserHandler.updateAllNodes(tx);
+            UserAccountHandler.updateAccounts(tx, account -> account.clampTimesTo(now));
+            NodeOwnerHandler.updateAllNodes(tx);
         }
         tx.events.add(new Event.TimeSet(before, now, List.copyOf(releasedEarly)));
         Object note = releasedEarly.isEmpty() ? "" : MessageCode.SUFFIX_RELEASED_EARLY.with(releasedEarly);
@@ -101,6 +102,7 @@ final class ClusterTimeResetHandler {
                 provenance.creator(),
                 provenance.creatorName(),
                 provenance.users(),
+                provenance.signedInUser(),
                 Collections.min(List.of(provenance.created(), now)),
                 provenance.description(),
                 lastUsed != null && lastUsed.isAfter(now) ? now : lastUsed);

@@ -1,6 +1,7 @@
 package io.wgfabric.core.internal.state;
 
 import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.admins;
+import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.anyRole;
 import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.operators;
 import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.operatorsOrSelf;
 import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.self;
@@ -276,23 +277,46 @@ public final class CommandRegistry {
                     InternalCommand.EnrollNode.class,
                     c -> system(c.token()),
                     EnrollmentHandler::enrollNode),
-            define("sign-in-user/1", InternalCommand.SignInUser.class, c -> system(c.user()), UserHandler::signIn),
+            define(
+                    "sign-in-user/1",
+                    InternalCommand.SignInUser.class,
+                    c -> system(c.user()),
+                    UserAccountHandler::signIn),
             define(
                     "renew-sign-in/1",
                     InternalCommand.RenewSignIn.class,
                     c -> system(c.node()),
-                    UserHandler::renewSignIn),
+                    NodeOwnerHandler::renewSignIn),
             define(
                     "expire-sign-in/1",
                     InternalCommand.ExpireSignIn.class,
                     c -> system(c.node()),
-                    UserHandler::expireSignIn),
-            define("recheck-user/1", InternalCommand.RecheckUser.class, c -> system(c.user()), UserHandler::recheck),
+                    NodeOwnerHandler::expireSignIn),
             define(
-                    "store-refresh-tokens/1",
-                    InternalCommand.StoreRefreshTokens.class,
+                    "recheck-users/1",
+                    InternalCommand.RecheckUsers.class,
                     c -> system("users"),
-                    UserHandler::storeRefreshTokens),
+                    UserAccountHandler::recheck),
+            define("suspend-user/1", Command.SuspendUser.class, c -> admins(c.user()), UserHandler::suspend),
+            define("resume-user/1", Command.ResumeUser.class, c -> admins(c.user()), UserHandler::resume),
+            define("link-user/1", Command.LinkUser.class, c -> admins(c.user()), UserAccountHandler::link),
+            // An operator could otherwise give a node of their own the access of any user.
+            define("set-node-owner/1", Command.SetNodeOwner.class, c -> admins(c.node()), NodeOwnerHandler::setOwner),
+            define(
+                    "set-node-expiry/1",
+                    Command.SetNodeExpiry.class,
+                    c -> operators(c.node()),
+                    NodeOwnerHandler::setExpiry),
+            define(
+                    "open-session/1",
+                    InternalCommand.OpenSession.class,
+                    c -> anyRole("web-ui"),
+                    (tx, c) -> CommandHandlerResult.accepted("web-ui")),
+            define(
+                    "download-backup/1",
+                    InternalCommand.DownloadBackup.class,
+                    c -> anyRole("backup"),
+                    (tx, c) -> CommandHandlerResult.accepted("backup")),
             define("remove-user/1", Command.RemoveUser.class, c -> admins(c.user()), UserHandler::remove),
             define("restore-user/1", Command.RestoreUser.class, c -> admins(c.user()), UserHandler::restore),
             define("rename-user/1", Command.RenameUser.class, c -> admins(c.user()), UserHandler::rename),

@@ -11,6 +11,7 @@ import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.JoinRule;
 import io.wgfabric.api.internal.state.JoinRule.StoredJoinRule;
+import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.security.Provenance;
 import io.wgfabric.core.internal.command.Command;
@@ -20,6 +21,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.SortedSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -110,15 +112,36 @@ final class EnrollmentHandler {
                 .map(each -> each.equals(stored) ? used : each)
                 .toList());
         var provenance = new Provenance(
-                creatorOf(rule), creatorOf(rule), stored.provenance().users(), tx.time, command.subject(), null);
+                creatorOf(rule), creatorOf(rule), stored.provenance().users(), null, tx.time, command.subject(), null);
+        CommandHandlerResult quarantined = validateWorkload(tx, id, provenance);
+        if (quarantined != null) {
+            return quarantined;
+        }
         addToken(tx, id, NodeRole.PEER, command.expires(), rule.tags(), null, provenance);
         return accepted(id, MessageCode.JWT_ACCEPTED, rule.name(), command.subject());
+    }
+
+    /** Returns a rejection if a node with the same subject is quarantined, because it could get a new JWT. */
+    static @Nullable CommandHandlerResult validateWorkload(StateTransaction tx, TokenId id, Provenance workload) {
+        boolean isQuarantined = tx.tokens.values().stream()
+                .filter(token -> token.origin() == Token.Origin.JOIN_RULE)
+                .filter(token -> Objects.equals(token.provenance().description(), workload.description()))
+                .flatMap(token -> token.nodes().stream())
+                .flatMap(node -> Stream.ofNullable(tx.nodes().get(node)))
+                .anyMatch(Node::isQuarantined);
+        return isQuarantined
+                ? rejected(
+                        id,
+                        Reason.NOT_ALLOWED,
+                        MessageCode.WORKLOAD_HAS_QUARANTINED_NODE,
+                        String.valueOf(workload.description()))
+                : null;
     }
 
     static CommandHandlerResult enrollNode(StateTransaction tx, InternalCommand.EnrollNode command) {
         TokenId id = command.token();
         String user = tx.actor.id();
-        CommandHandlerResult rejection = UserHandler.validateNewNode(tx, id, user);
+        CommandHandlerResult rejection = NodeOwnerHandler.validateNewNode(tx, id, user);
         if (rejection != null) {
             return rejection;
         }

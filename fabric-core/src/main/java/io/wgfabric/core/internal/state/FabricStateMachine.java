@@ -70,12 +70,11 @@ public final class FabricStateMachine {
             tx = new StateTransaction(state, tx.revision, time, envelope.actor());
         } else {
             OperatorCredentialHandler.recordUseByActor(tx);
-            UserHandler.registerActor(tx);
         }
         CommandOutcome outcome = rejection == null
                 ? new CommandOutcome.Accepted(tx.revision, tx.events)
                 : new CommandOutcome.Rejected(tx.revision, rejection);
-        boolean routine = isRoutine(envelope.actor(), envelope.command(), rejection != null);
+        boolean routine = isRoutine(tx, envelope.command(), rejection != null);
         var diff = new StateDiff(
                 state, tx.toState(state.requests(), state.audit(), state.nodeAudit()), result.subject(), tx.events);
         AuditLogHashChain updatedChain = (routine ? state.nodeAudit() : state.audit())
@@ -117,11 +116,12 @@ public final class FabricStateMachine {
     }
 
     /** Returns whether a command belongs in the separate audit log for routine operations. */
-    private static boolean isRoutine(Actor actor, Command command, boolean rejected) {
+    private static boolean isRoutine(StateTransaction tx, Command command, boolean rejected) {
+        Actor actor = tx.actor;
         if (command instanceof InternalCommand.BypassHub
                 || command instanceof InternalCommand.MoveDevices
                 || command instanceof InternalCommand.SetNodeServices
-                || command instanceof InternalCommand.StoreRefreshTokens
+                || (command instanceof InternalCommand.RecheckUsers && tx.events.isEmpty())
                 || command instanceof InternalCommand.RecordCredentialUse
                 || command instanceof InternalCommand.ActivateRouter) {
             return true;

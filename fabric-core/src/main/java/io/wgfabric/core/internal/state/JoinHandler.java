@@ -55,7 +55,7 @@ final class JoinHandler {
         }
         consumeToken(tx, token, command.node());
         SortedSet<String> tags = token == null ? Collections.emptySortedSet() : token.tags();
-        NodeOwner owner = UserHandler.ownerFor(tx, token);
+        NodeOwner owner = NodeOwnerHandler.ownerFor(tx, token);
         Node node = new Node(
                 command.node(),
                 name,

@@ -7,16 +7,20 @@ import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.UserSyntax;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Node.NameOrigin;
 import io.wgfabric.api.internal.state.PolicyVersion;
 import io.wgfabric.api.internal.state.Token;
+import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.DnsRecord;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.PolicySelector;
+import io.wgfabric.api.security.Actor;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -25,15 +29,19 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ensures that a name that a node chose for itself grants nothing. The invariant is that no retained policy version,
- * address reservation or DNS record refers to the name of an active node that {@link Node#isSelfNamed named itself}.
- * Whichever comes second, the node or the reference, is rejected. Applications refer to names too, so a name that an
- * operator assigned stays protected after its node is removed or renamed.
+ * Enforces the one rule for names: a name that no operator or identity provider has vouched for grants nothing. Only operators
+ * name services, but nodes and users can name themselves.
+ *
+ * <p>The invariant is that no retained policy version, address reservation or DNS record refers to the name of an active node
+ * that {@link Node#isSelfNamed named itself}, or of a user whose name is not {@linkplain User#nameApproved approved}. If the
+ * reference comes second, it is rejected. If the node or user does, it is rejected or gets another name. Applications refer to
+ * names too, so they learn whether a name is approved, and an approved name stays protected after its node is removed or renamed.
  *
  * <p>Each {@code validate} method returns a rejection, or null if the command may proceed.
  */
 final class NameGuard {
     private static final int SUFFIX_LENGTH = 6;
+    private static final int USER_SUFFIX_DIGITS = 8;
     private static final int MAX_PREFIX_LENGTH = 62 - SUFFIX_LENGTH;
 
     private NameGuard() {}
@@ -62,8 +70,42 @@ final class NameGuard {
                 && (token.ephemeral() || token.tags().stream().anyMatch(services::containsValue));
     }
 
-    /** Returns whether a retained policy version grants something to the user with this name. */
-    static boolean isUserReferenced(StateTransaction tx, String name) {
+    /** Returns the name of a new user. It gets a suffix if it is taken, or if it is not verified and would grant access. */
+    static String availableName(StateTransaction tx, Actor.User claimed, boolean isVerified) {
+        String base = UserSyntax.isValidName(claimed.name()) ? claimed.name() : "user";
+        boolean isTrusted = isVerified && base.equals(claimed.name());
+        String name = base;
+        for (int attempt = 0;
+                tx.access.findUser(name) != null || ((attempt > 0 || !isTrusted) && isUserReferenced(tx, name));
+                attempt++) {
+            String suffix = User.idOf(claimed.id(), Integer.toString(attempt)).substring(1, 2 + USER_SUFFIX_DIGITS);
+            name = base.substring(0, Math.min(base.length(), ClusterLimits.MAX_USER_NAME_LENGTH - suffix.length()))
+                    + suffix;
+        }
+        return name;
+    }
+
+    /** Checks that an operator may grant a user something, having identified the user by this ID or name. */
+    static @Nullable CommandHandlerResult validateUserName(Object subject, User user, String idOrName) {
+        return user.nameApproved() || idOrName.equals(user.id()) ? null : unapproved(subject, user);
+    }
+
+    /** Checks that a policy may refer to the nodes and users that it names. */
+    static @Nullable CommandHandlerResult validateReferences(StateTransaction tx, Object subject, AccessPolicy policy) {
+        return policy.grantingSelectors()
+                .filter(selector -> selector.kind() == PolicySelector.Kind.USER)
+                .flatMap(selector -> Stream.ofNullable(tx.access.findUser(selector.value())))
+                .filter(user -> !user.nameApproved())
+                .findFirst()
+                .map(user -> unapproved(subject, user))
+                .orElseGet(() -> validateReferences(tx, subject, policy.nodeNames()));
+    }
+
+    private static CommandHandlerResult unapproved(Object subject, User user) {
+        return rejected(subject, Reason.INVALID, MessageCode.USER_NAME_NOT_APPROVED, user.name());
+    }
+
+    private static boolean isUserReferenced(StateTransaction tx, String name) {
         return selectors(tx).anyMatch(new PolicySelector(PolicySelector.Kind.USER, name)::equals);
     }
 

@@ -58,7 +58,7 @@ final class NodeCommandHandler {
                 node.isPending()
                         ? approved.withState(NodeState.ACTIVE, tx.time, MessageCode.APPROVED.with(), null, tx.actor)
                         : approved);
-        UserHandler.updateAccess(tx, node.id());
+        NodeOwnerHandler.updateAccess(tx, node.id());
         return accepted(node.id());
     }
 
@@ -106,6 +106,12 @@ final class NodeCommandHandler {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
             return nodeNotFound(command.node());
+        }
+        // Its record is what keeps the node and its owner from joining again.
+        if (node.isQuarantined()
+                && (tx.actor.id().equals(node.id().text())
+                        || (tx.actor.user() != null && !PermissionChecker.isOperator(tx)))) {
+            return rejected(node.id(), Reason.NODE_WRONG_STATE, MessageCode.REMOVAL_OF_QUARANTINED_NODE, node.name());
         }
         if (!isWithinLimit(command.reason())) {
             return reasonTooLong(node.id());
@@ -159,6 +165,9 @@ final class NodeCommandHandler {
         }
         if (!device.isDevice()) {
             return rejected(device.id(), Reason.INVALID, MessageCode.NODE_NOT_DEVICE, device.name());
+        }
+        if (device.owner() != null && device.owner().expires() != null) {
+            return rejected(device.id(), Reason.INVALID, MessageCode.DEVICE_HAS_SIGN_IN, device.name(), device.name());
         }
         Instant previous = device.expires();
         if (previous != null && !previous.isAfter(tx.time)) {

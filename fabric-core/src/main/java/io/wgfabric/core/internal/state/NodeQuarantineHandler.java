@@ -143,6 +143,6 @@ final class NodeQuarantineHandler {
 
     private static void activate(StateTransaction tx, Node node, MessageCode cause) {
         tx.updateNode(node.withState(NodeState.ACTIVE, tx.time, cause.with(), null, tx.actor));
-        UserHandler.updateAccess(tx, node.id());
+        NodeOwnerHandler.updateAccess(tx, node.id());
     }
 }

@@ -132,7 +132,7 @@ final class OperatorCredentialHandler {
 
     private static CommandHandlerResult storeProvider(StateTransaction tx, @Nullable IdentityProvider provider) {
         tx.cluster = tx.requireCluster().withProvider(provider);
-        UserHandler.updateAllNodes(tx);
+        NodeOwnerHandler.updateAllNodes(tx);
         tx.events.add(new Event.IdentityProviderSet());
         return accepted("identity-provider");
     }
@@ -144,9 +144,9 @@ final class OperatorCredentialHandler {
                     command.operator(), Reason.OPERATOR_UNKNOWN, MessageCode.OPERATOR_NOT_FOUND, command.operator());
         }
         long admins = tx.operators.values().stream()
-                .filter(Operator::isPermanentAdmin)
+                .filter(tx.access::isPermanentAdmin)
                 .count();
-        if (operator.isPermanentAdmin() && admins == 1) {
+        if (tx.access.isPermanentAdmin(operator) && admins == 1) {
             return rejected(operator.id(), Reason.LAST_ADMIN, MessageCode.LAST_ADMIN, operator.name());
         }
         delete(tx, operator.id());

@@ -61,6 +61,11 @@ final class PermissionChecker {
             return new PermissionRequirement(subject, null, true, false);
         }
 
+        /** For a command that only records a request, which the REST API has authorized. */
+        static PermissionRequirement anyRole(Object subject) {
+            return new PermissionRequirement(subject, null, true, false, OperatorRole.BACKUP, true, false);
+        }
+
         static PermissionRequirement admins(Object subject) {
             return new PermissionRequirement(subject, null, true, false, OperatorRole.ADMIN, false, false);
         }
@@ -118,7 +123,11 @@ final class PermissionChecker {
             return false;
         }
         Node removed = command instanceof Command.RemoveNode remove ? tx.nodes().get(remove.node()) : null;
-        return (removed != null && removed.isOwnedBy(actor.id()))
+        User user = tx.access.users().get(actor.id());
+        return (removed != null
+                        && removed.isOwnedBy(actor.id())
+                        && user != null
+                        && user.accountProblem(tx.provider()) == null)
                 || command instanceof InternalCommand.SignInUser
                 || command instanceof InternalCommand.EnrollNode
                 || command instanceof InternalCommand.RenewSignIn;
@@ -127,6 +136,9 @@ final class PermissionChecker {
     /** Names, addresses, routes and owners can grant access too, so a credential that is limited to tags cannot assign them. */
     private static boolean staysWithinTags(StateTransaction tx, Command command, Object subject, Set<String> allowed) {
         Predicate<Set<String>> isWithin = tags -> !tags.isEmpty() && allowed.containsAll(tags);
+        if (command instanceof InternalCommand.OpenSession) {
+            return true;
+        }
         if (command instanceof InternalCommand.CreateToken create) {
             return isWithin.test(create.tags())
                     && create.name() == null
@@ -152,6 +164,11 @@ final class PermissionChecker {
                 || command instanceof Command.RotateNodeKey
                 || (command instanceof Command.TagNode tag && isWithin.test(tag.tags()))
                 || (command instanceof Command.GrantTag grant && allowed.contains(grant.tag()));
+    }
+
+    /** Returns whether the actor of the current command has the rights of an operator. */
+    static boolean isOperator(StateTransaction tx) {
+        return isAllowed(tx, tx.actor, PermissionRequirement.operators(""));
     }
 
     /** Returns whether the actor of the current command has the rights of an admin. */
@@ -195,28 +212,20 @@ final class PermissionChecker {
         Operator operator = OperatorId.isValid(id) ? tx.operators.get(new OperatorId(id)) : null;
         return operator != null
                 && operator.isValidAt(tx.time)
+                && tx.access.credentialProblem(operator, tx.provider()) == null
                 && operator.role().compareTo(minAccess) >= 0;
     }
 
-    /**
-     * Returns whether a signed-in user has the required role. Roles are not stored in the state, so this trusts
-     * the manager that verified the provider's token.
-     */
-    private static boolean isUser(StateTransaction tx, Actor.@Nullable User user, OperatorRole minAccess) {
-        return tx.cluster != null
-                && tx.cluster.provider() != null
-                && user != null
-                && user.role() != null
-                && !isRemoved(tx.access.findUser(user.id()))
-                && user.role().compareTo(minAccess) >= 0;
+    /** The actor's own role counts too, because a session for the user's own nodes has none. */
+    private static boolean isUser(StateTransaction tx, Actor.@Nullable User claimed, OperatorRole minAccess) {
+        User user = claimed == null || claimed.role() == null
+                ? null
+                : tx.access.users().get(claimed.id());
+        return user != null && user.hasRole(tx.provider(), minAccess);
     }
 
     private static boolean isActiveManager(StateTransaction tx, String id) {
         Node node = NodeId.isValid(id) ? tx.nodes().get(new NodeId(id)) : null;
         return node != null && node.isManager() && node.isActive();
-    }
-
-    private static boolean isRemoved(@Nullable User user) {
-        return user != null && user.removed() != null;
     }
 }

@@ -8,6 +8,7 @@ import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.internal.state.OperatorId;
@@ -108,6 +109,10 @@ final class StateTransaction {
             throw new IllegalStateException("cluster is not bootstrapped");
         }
         return cluster;
+    }
+
+    @Nullable IdentityProvider provider() {
+        return cluster == null ? null : cluster.provider();
     }
 
     TreePMap<NodeId, Node> nodes() {

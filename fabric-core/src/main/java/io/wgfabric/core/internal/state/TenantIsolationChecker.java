@@ -45,6 +45,8 @@ final class TenantIsolationChecker {
             Command.SetJoinRules.class,
             Command.SetUserGroups.class,
             Command.RenameUser.class,
+            Command.LinkUser.class,
+            Command.SetNodeOwner.class,
             Command.RenameNode.class,
             Command.ApproveNode.class,
             Command.ApproveRoutes.class,

@@ -12,6 +12,7 @@ import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.policy.PolicySelector;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.command.Command.RevokeToken;
 import io.wgfabric.core.internal.command.Event;
 import io.wgfabric.core.internal.command.InternalCommand.CreateToken;
@@ -239,7 +240,7 @@ final class TokenHandler {
             case VALID -> {
                 String tokenRole = token.role().label();
                 yield token.role() == role
-                        ? validateOwner(tx, token)
+                        ? validateOrigin(tx, token)
                         : rejected(
                                 id,
                                 Reason.TOKEN_WRONG_ROLE,
@@ -252,7 +253,18 @@ final class TokenHandler {
         };
     }
 
-    private static @Nullable CommandHandlerResult validateOwner(StateTransaction tx, Token token) {
-        return token.owner() == null ? null : UserHandler.validateNewNode(tx, token.id(), token.owner());
+    /** Checks that the users or the workload behind a token may still add a node. */
+    private static @Nullable CommandHandlerResult validateOrigin(StateTransaction tx, Token token) {
+        if (token.origin() == Token.Origin.JOIN_RULE) {
+            return EnrollmentHandler.validateWorkload(tx, token.id(), token.provenance());
+        }
+        OperatorRole role = token.role() == NodeRole.MGMT ? OperatorRole.ADMIN : OperatorRole.OPERATOR;
+        Message problem =
+                token.isExchanged() ? null : tx.access.creatorProblem(token.provenance(), role, tx.provider());
+        if (problem != null) {
+            return rejected(
+                    token.id(), Reason.NOT_ALLOWED, MessageCode.CREATOR_HAS_NO_ACCESS, "token " + token.id(), problem);
+        }
+        return token.owner() == null ? null : NodeOwnerHandler.validateNewNode(tx, token.id(), token.owner());
     }
 }

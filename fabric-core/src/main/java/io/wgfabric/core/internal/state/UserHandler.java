@@ -10,100 +10,39 @@ import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.UserSyntax;
-import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.internal.state.OperatorId;
-import io.wgfabric.api.internal.state.Token;
+import io.wgfabric.api.internal.state.ProviderAccount;
 import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.node.NodeOwner;
-import io.wgfabric.api.node.NodeState;
 import io.wgfabric.api.security.AccessItem;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Provenance;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.Event;
-import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.core.internal.state.model.AccessInventory;
-import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.pcollections.TreePSet;
 
-/**
- * Handles the commands for users. Each node has a copy of its owner's name and groups, and is {@linkplain NodeState#EXPIRED
- * expired} unless its owner has access. This class maintains both.
- */
+/** Handles the commands with which operators manage users, and attributes what users create to them. */
 final class UserHandler {
-    private static final int NAME_SUFFIX_DIGITS = 8;
-
     private UserHandler() {}
 
-    static CommandHandlerResult signIn(StateTransaction tx, InternalCommand.SignInUser command) {
-        Actor.User claimed = tx.actor.user();
-        if (claimed == null) {
-            return notFound(command.user());
-        }
-        if (!SealingKeyHandler.haveValidLengths(List.of(command.refreshToken()))) {
-            return rejected(claimed.id(), Reason.INVALID, MessageCode.REFRESH_TOKEN_INVALID);
-        }
-        User user = findOrCreate(tx, claimed)
-                .withGroups(command.groups())
-                .withSession(new User.Session(tx.revision, tx.time, command.refreshToken(), false));
-        Message problem = user.accessProblem(tx.requireCluster().provider());
-        return problem == null ? store(tx, user) : rejected(user.id(), Reason.NOT_ALLOWED, problem);
-    }
-
-    /** Returns the record of a provider's user without storing it. */
-    private static User findOrCreate(StateTransaction tx, Actor.User claimed) {
-        User known = tx.access.users().get(claimed.id());
-        return known != null
-                ? known
-                : new User(
-                        claimed.id(),
-                        claimed.issuer(),
-                        claimed.subject(),
-                        chooseName(tx, claimed),
-                        TreePSet.empty(),
-                        tx.time,
-                        null,
-                        null);
-    }
-
-    /** A user may have chosen the name at the provider, so it gets a suffix if it is taken or would grant access. */
-    private static String chooseName(StateTransaction tx, Actor.User claimed) {
-        boolean isTrusted =
-                nodeSettings(tx).filter(IdentityProvider.UserNodes::trustNames).isPresent();
-        String base = UserSyntax.isValidName(claimed.name()) ? claimed.name() : "user";
-        String name = base;
-        for (int attempt = 0;
-                tx.access.findUser(name) != null || (!isTrusted && NameGuard.isUserReferenced(tx, name));
-                attempt++) {
-            String suffix = User.idOf(claimed.id(), Integer.toString(attempt)).substring(1, 2 + NAME_SUFFIX_DIGITS);
-            name = base.substring(0, Math.min(base.length(), ClusterLimits.MAX_USER_NAME_LENGTH - suffix.length()))
-                    + suffix;
-        }
-        return name;
-    }
-
-    private static Optional<IdentityProvider.UserNodes> nodeSettings(StateTransaction tx) {
-        return Optional.ofNullable(tx.requireCluster().provider()).map(IdentityProvider::nodes);
-    }
-
     /** Validates and stores a user, and updates the user's nodes. The subject of the result is the user's ID. */
-    private static CommandHandlerResult store(StateTransaction tx, User user) {
+    static CommandHandlerResult store(StateTransaction tx, User user) {
         if (!UserSyntax.isValidName(user.name())) {
             return rejected(
                     user.id(), Reason.INVALID, MessageCode.USER_NAME_INVALID, ClusterLimits.MAX_USER_NAME_LENGTH);
         }
-        if (user.groups().size() > ClusterLimits.MAX_USER_GROUPS
-                || !user.groups().stream().allMatch(UserSyntax::isValidGroup)) {
+        if (!areValidGroups(user.groups())) {
             return rejected(user.id(), Reason.INVALID, MessageCode.USER_GROUPS_INVALID, ClusterLimits.MAX_USER_GROUPS);
         }
         if (!tx.access.users().containsKey(user.id())
@@ -111,10 +50,19 @@ final class UserHandler {
                 && !evictRemovedUser(tx)) {
             return rejected(user.id(), Reason.LIMIT_REACHED, MessageCode.USER_LIMIT_REACHED, ClusterLimits.MAX_USERS);
         }
+        update(tx, user);
+        return accepted(user.id());
+    }
+
+    static boolean areValidGroups(Set<String> groups) {
+        return groups.size() <= ClusterLimits.MAX_USER_GROUPS && groups.stream().allMatch(UserSyntax::isValidGroup);
+    }
+
+    /** Stores a valid user, and updates the user's nodes. */
+    static void update(StateTransaction tx, User user) {
         tx.access = tx.access.plus(user);
         tx.events.add(new Event.UserChanged(user.id()));
-        nodesOf(tx, user).forEach(node -> updateAccess(tx, node.id()));
-        return accepted(user.id());
+        NodeOwnerHandler.nodesOf(tx, user).forEach(node -> NodeOwnerHandler.updateAccess(tx, node.id()));
     }
 
     private static boolean evictRemovedUser(StateTransaction tx) {
@@ -123,86 +71,6 @@ final class UserHandler {
                 .min(Comparator.comparing(user -> Objects.requireNonNull(user.removed())));
         oldest.ifPresent(user -> tx.access = tx.access.minus(user));
         return oldest.isPresent();
-    }
-
-    private static List<Node> nodesOf(StateTransaction tx, User user) {
-        return tx.nodes().values().stream()
-                .filter(node -> node.isOwnedBy(user.id()))
-                .toList();
-    }
-
-    /** Brings a node in line with its owner and the provider's settings. A pending or quarantined node keeps its state. */
-    static void updateAccess(StateTransaction tx, NodeId id) {
-        Node node = Objects.requireNonNull(tx.nodes().get(id));
-        NodeOwner owner = node.owner();
-        if (owner == null) {
-            return;
-        }
-        User user = Objects.requireNonNull(tx.access.users().get(owner.id()));
-        // A shorter lifetime in the settings, or a corrected clock, also applies to existing nodes.
-        Instant expires = Stream.of(owner.expires(), expiryFromNow(tx, user))
-                .filter(Objects::nonNull)
-                .min(Comparator.naturalOrder())
-                .orElse(null);
-        Message problem = user.accessProblem(tx.requireCluster().provider());
-        if (problem == null && expires != null && !tx.time.isBefore(expires)) {
-            problem = MessageCode.SIGN_IN_EXPIRED.with(user.name());
-        }
-        Node updated = node.withOwner(user.toOwner(expires));
-        if (problem == null && node.isExpired()) {
-            updated = updated.withState(NodeState.ACTIVE, tx.time, MessageCode.OWNER_CONFIRMED.with(), null, tx.actor);
-        } else if (problem != null
-                && (node.isActive() || node.isExpired())
-                && !problem.equals(node.status().reason())) {
-            updated = updated.withRotation(null).withState(NodeState.EXPIRED, tx.time, problem, null, tx.actor);
-        }
-        if (!updated.equals(node)) {
-            tx.updateNode(updated);
-        }
-        if (node.isActive() && !updated.isActive()) {
-            NodeCommandHandler.handOver(tx, node);
-        }
-    }
-
-    static void updateAllNodes(StateTransaction tx) {
-        tx.nodes().keySet().forEach(node -> updateAccess(tx, node));
-    }
-
-    private static @Nullable Instant expiryFromNow(StateTransaction tx, User user) {
-        return user.isLocal()
-                ? null
-                : nodeSettings(tx)
-                        .map(settings -> tx.time.plus(settings.expiry()))
-                        .orElse(null);
-    }
-
-    /** Returns a rejection unless a user may own one more node. */
-    static @Nullable CommandHandlerResult validateNewNode(StateTransaction tx, Object subject, String userId) {
-        User user = tx.access.users().get(userId);
-        if (user == null) {
-            return notFound(subject);
-        }
-        Message problem = user.accessProblem(tx.requireCluster().provider());
-        if (problem != null) {
-            return rejected(subject, Reason.NOT_ALLOWED, problem);
-        }
-        return nodeSettings(tx)
-                .filter(settings -> !user.isLocal() && nodesOf(tx, user).size() >= settings.maxPerUser())
-                .map(settings -> rejected(
-                        subject,
-                        Reason.LIMIT_REACHED,
-                        MessageCode.USER_NODE_LIMIT_REACHED,
-                        user.name(),
-                        settings.maxPerUser()))
-                .orElse(null);
-    }
-
-    /** Returns the owner of a node that joins with a valid token, or null if it has none. */
-    static @Nullable NodeOwner ownerFor(StateTransaction tx, @Nullable Token token) {
-        User user = token == null || token.owner() == null
-                ? null
-                : tx.access.users().get(token.owner());
-        return user == null ? null : user.toOwner(expiryFromNow(tx, user));
     }
 
     /** Adds the owner to an audit message, so that a search for a person finds the entry. */
@@ -216,18 +84,15 @@ final class UserHandler {
         String localId = User.idOf("", idOrName);
         User user = known != null ? known : tx.access.findUser(localId);
         if (user == null) {
-            return store(tx, new User(localId, "", idOrName, idOrName, TreePSet.empty(), tx.time, null, null));
+            return store(tx, User.local(idOrName, tx.time));
+        }
+        CommandHandlerResult unapproved = NameGuard.validateUserName(user.id(), user, idOrName);
+        if (unapproved != null) {
+            return unapproved;
         }
         return user.removed() == null
                 ? accepted(user.id())
                 : rejected(user.id(), Reason.NOT_ALLOWED, MessageCode.USER_IS_REMOVED, user.name(), user.name());
-    }
-
-    /** Records a signed-in operator who has made a change as a user, so that an admin can remove them. */
-    static void registerActor(StateTransaction tx) {
-        if (tx.actor.user() != null) {
-            tx.access = tx.access.plus(findOrCreate(tx, tx.actor.user()));
-        }
     }
 
     /** Describes the current actor as a creator. */
@@ -236,84 +101,26 @@ final class UserHandler {
         Operator operator = OperatorCredentialHandler.ofActor(tx);
         if (operator != null) {
             // Its creator has seen the credential's secret, so naming another owner does not end the creator's part.
-            List<String> users = Stream.concat(
-                            Objects.requireNonNull(operator.provenance()).users().stream(),
-                            Stream.ofNullable(operator.owner()))
+            Provenance origin = Objects.requireNonNull(operator.provenance());
+            List<String> users = Stream.concat(origin.users().stream(), Stream.ofNullable(operator.owner()))
                     .distinct()
                     .toList();
-            return new Provenance(actor.id(), operator.name(), users, tx.time, description, null);
+            return new Provenance(
+                    actor.id(), operator.name(), users, origin.signedInUser(), tx.time, description, null);
         }
-        if (actor.user() != null) {
-            User user = findOrCreate(tx, actor.user());
-            return new Provenance(actor.id(), user.name(), List.of(user.id()), tx.time, description, null);
+        User user = actor.user() == null ? null : tx.access.users().get(actor.id());
+        if (user != null) {
+            return new Provenance(actor.id(), user.name(), List.of(user.id()), user.id(), tx.time, description, null);
         }
         Node manager = NodeId.isValid(actor.id()) ? tx.nodes().get(new NodeId(actor.id())) : null;
         return new Provenance(
                 actor.id(),
                 manager == null ? actor.id() : manager.name().text(),
                 List.of(),
+                null,
                 tx.time,
                 description,
                 null);
-    }
-
-    static CommandHandlerResult renewSignIn(StateTransaction tx, InternalCommand.RenewSignIn command) {
-        Node node = tx.nodes().get(command.node());
-        User user = tx.access.users().get(tx.actor.id());
-        if (node == null || user == null || !node.isOwnedBy(user.id())) {
-            return NodeCommandHandler.nodeNotFound(command.node());
-        }
-        Message problem = user.accessProblem(tx.requireCluster().provider());
-        if (problem != null) {
-            return rejected(node.id(), Reason.NOT_ALLOWED, problem);
-        }
-        Instant expires = expiryFromNow(tx, user);
-        tx.updateNode(node.withOwner(user.toOwner(expires)));
-        updateAccess(tx, node.id());
-        return accepted(node.id());
-    }
-
-    static CommandHandlerResult expireSignIn(StateTransaction tx, InternalCommand.ExpireSignIn command) {
-        if (!tx.nodes().containsKey(command.node())) {
-            return NodeCommandHandler.nodeNotFound(command.node());
-        }
-        updateAccess(tx, command.node());
-        Node node = Objects.requireNonNull(tx.nodes().get(command.node()));
-        return node.isExpired()
-                ? accepted(node.id(), node.status().reason())
-                : rejected(node.id(), Reason.NODE_WRONG_STATE, MessageCode.NOT_EXPIRED);
-    }
-
-    static CommandHandlerResult recheck(StateTransaction tx, InternalCommand.RecheckUser command) {
-        return withUser(tx, command.user(), user -> {
-            User.Session session = user.session();
-            if (session == null || !session.revision().equals(command.session())) {
-                return rejected(user.id(), Reason.PRECONDITION_FAILED, MessageCode.USER_SESSION_REPLACED);
-            }
-            boolean refused = command.groups() == null;
-            CommandHandlerResult stored = store(
-                    tx,
-                    user.withGroups(Objects.requireNonNullElse(command.groups(), user.groups()))
-                            .withSession(new User.Session(
-                                    session.revision(), session.started(), session.refreshToken(), refused)));
-            return refused ? accepted(user.id(), MessageCode.USER_NOT_CONFIRMED, user.name()) : stored;
-        });
-    }
-
-    static CommandHandlerResult storeRefreshTokens(StateTransaction tx, InternalCommand.StoreRefreshTokens command) {
-        for (InternalCommand.RefreshToken rotated : command.tokens()) {
-            User user = tx.access.users().get(rotated.user());
-            User.Session session = user == null ? null : user.session();
-            if (user != null
-                    && session != null
-                    && session.revision().equals(rotated.session())
-                    && SealingKeyHandler.haveValidLengths(List.of(rotated.token()))) {
-                tx.access = tx.access.plus(user.withSession(
-                        new User.Session(session.revision(), session.started(), rotated.token(), session.refused())));
-            }
-        }
-        return accepted(
-                "users", MessageCode.REFRESH_TOKENS_STORED, command.tokens().size());
     }
 
     static CommandHandlerResult setGroups(StateTransaction tx, Command.SetUserGroups command) {
@@ -335,8 +142,36 @@ final class UserHandler {
             if (!tx.access.userNames().getOrDefault(command.name(), user.id()).equals(user.id())) {
                 return rejected(user.id(), Reason.NAME_TAKEN, MessageCode.USER_NAME_TAKEN, command.name());
             }
-            return store(tx, user.withName(command.name()));
+            return store(tx, user.withApprovedName(command.name()));
         });
+    }
+
+    static CommandHandlerResult suspend(StateTransaction tx, Command.SuspendUser command) {
+        Message error = TokenHandler.validateGrant(null, command.reason());
+        if (error != null) {
+            return rejected(command.user(), Reason.INVALID, error);
+        }
+        return withPresentUser(tx, command.user(), user -> {
+            ProviderAccount account = user.account();
+            return store(
+                    tx,
+                    user.withSuspension(command.reason())
+                            .withAccount(account == null ? null : account.withSignedOut(tx.revision)));
+        });
+    }
+
+    static CommandHandlerResult resume(StateTransaction tx, Command.ResumeUser command) {
+        return withPresentUser(tx, command.user(), user -> store(tx, user.withSuspension(null)));
+    }
+
+    private static CommandHandlerResult withPresentUser(
+            StateTransaction tx, String id, Function<User, CommandHandlerResult> action) {
+        return withUser(
+                tx,
+                id,
+                user -> user.removed() == null
+                        ? action.apply(user)
+                        : rejected(id, Reason.NOT_ALLOWED, MessageCode.USER_IS_REMOVED, user.name(), user.name()));
     }
 
     static CommandHandlerResult restore(StateTransaction tx, Command.RestoreUser command) {
@@ -349,7 +184,10 @@ final class UserHandler {
             items.stream()
                     .filter(item -> item.onRemoval() != AccessItem.Action.KEEP)
                     .forEach(item -> revoke(tx, user, item));
-            tx.access = tx.access.plus(user.withSession(null).withRemoved(tx.time));
+            ProviderAccount account =
+                    user.isLocal() ? null : ProviderAccount.unknown(tx.time).withSignedOut(tx.revision);
+            tx.access = tx.access.plus(
+                    user.withAccount(account).withSuspension(null).withRemoved(tx.time));
             tx.events.add(new Event.UserChanged(user.id()));
             return accepted(
                     user.id(),
@@ -393,7 +231,7 @@ final class UserHandler {
         return user == null ? notFound("users") : action.apply(user);
     }
 
-    private static CommandHandlerResult notFound(Object subject) {
+    static CommandHandlerResult notFound(Object subject) {
         return rejected(subject, Reason.USER_UNKNOWN, MessageCode.USER_NOT_FOUND);
     }
 }

@@ -18,6 +18,7 @@ import io.wgfabric.api.internal.state.MeshSettings;
 import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.internal.state.OperatorId;
 import io.wgfabric.api.internal.state.PresharedKeyState;
+import io.wgfabric.api.internal.state.ProviderAccount;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.SigningKeyVersions;
 import io.wgfabric.api.internal.state.Topology;
@@ -90,10 +91,11 @@ public final class GoldenFileFixtures {
             "groups",
             Map.of("network", OperatorRole.ADMIN),
             Duration.ofMinutes(5),
+            Duration.ofDays(1),
             "PEM",
             IdentityProvider.ClientAuthMethod.CLIENT_SECRET_BASIC,
             Map.of("prompt", "login", "access_type", "offline"),
-            new IdentityProvider.UserNodes(TreePSet.singleton("staff"), 10, Duration.ofDays(30), true));
+            new IdentityProvider.UserNodes(TreePSet.singleton("staff"), 10, Duration.ofDays(30), true, true));
     public static final IdentityProvider PROVIDER = new IdentityProvider(
             "https://id.example.net/realms/staff",
             "fabric",
@@ -101,6 +103,7 @@ public final class GoldenFileFixtures {
             "groups",
             new TreeMap<>(Map.of("network", OperatorRole.ADMIN)),
             Duration.ofMinutes(5),
+            Duration.ofDays(1),
             null,
             null,
             null,
@@ -155,7 +158,7 @@ public final class GoldenFileFixtures {
     public static final String USER = User.idOf(PROVIDER.issuer(), "248289761001");
     public static final SortedSet<String> GROUPS = TreePSet.of("on call", "staff");
     public static final Provenance PROVENANCE =
-            new Provenance(OPERATOR.id().text(), "admin", List.of(USER), TIME, "ticket 7", LATER);
+            new Provenance(OPERATOR.id().text(), "admin", List.of(USER), USER, TIME, "ticket 7", LATER);
     public static final Operator LIMITED_OPERATOR = new Operator(
             OperatorId.of(8),
             "ci",
@@ -406,17 +409,29 @@ public final class GoldenFileFixtures {
                 new JoinRule("ci", JOIN_RULE.issuer(), "fabric", JOIN_RULE.claims(), JOIN_RULE.tags(), null, null);
         commands.put("set-join-rules-1-nulls", new Command.SetJoinRules(List.of(discovering)));
         commands.put("admit-workload-1", new InternalCommand.AdmitWorkload(TOKEN, "ci", TIME, "repo:acme/shop", LATER));
-        commands.put("sign-in-user-1", new InternalCommand.SignInUser(USER, GROUPS, bytes(40, 0x6d)));
+        commands.put("sign-in-user-1", new InternalCommand.SignInUser(USER, GROUPS, bytes(40, 0x6d), true));
         commands.put("enroll-node-1", new InternalCommand.EnrollNode(TOKEN, NodeRole.DEVICE));
         commands.put("renew-sign-in-1", new InternalCommand.RenewSignIn(NODE));
         commands.put("expire-sign-in-1", new InternalCommand.ExpireSignIn(NODE));
-        commands.put("recheck-user-1", new InternalCommand.RecheckUser(USER, REVISION, GROUPS));
-        commands.put("recheck-user-1-refused", new InternalCommand.RecheckUser(USER, REVISION, null));
-        commands.put("recheck-user-1-no-groups", new InternalCommand.RecheckUser(USER, REVISION, TreePSet.empty()));
+        commands.put("sign-in-user-1-no-token", new InternalCommand.SignInUser(USER, GROUPS, null, false));
         commands.put(
-                "store-refresh-tokens-1",
-                new InternalCommand.StoreRefreshTokens(
-                        List.of(new InternalCommand.RefreshToken(USER, REVISION, bytes(40, 0x6e)))));
+                "recheck-users-1",
+                new InternalCommand.RecheckUsers(List.of(
+                        new InternalCommand.UserCheck(
+                                USER, REVISION, ProviderAccount.CheckResult.CONFIRMED, GROUPS, bytes(40, 0x6e)),
+                        new InternalCommand.UserCheck(
+                                USER, REVISION, ProviderAccount.CheckResult.CONFIRMED, TreePSet.empty(), null),
+                        new InternalCommand.UserCheck(USER, REVISION, ProviderAccount.CheckResult.REFUSED, null, null),
+                        new InternalCommand.UserCheck(
+                                USER, REVISION, ProviderAccount.CheckResult.FAILED, null, null))));
+        commands.put("suspend-user-1", new Command.SuspendUser(USER, "laptop stolen"));
+        commands.put("resume-user-1", new Command.ResumeUser(USER));
+        commands.put("link-user-1", new Command.LinkUser(USER, "https://sso.example.net", "17"));
+        commands.put("set-node-owner-1", new Command.SetNodeOwner(NODE, USER));
+        commands.put("set-node-owner-1-none", new Command.SetNodeOwner(NODE, null));
+        commands.put("set-node-expiry-1", new Command.SetNodeExpiry(NODE, Duration.ofDays(14)));
+        commands.put("open-session-1", new InternalCommand.OpenSession());
+        commands.put("download-backup-1", new InternalCommand.DownloadBackup());
         commands.put("remove-user-1", new Command.RemoveUser(USER, true));
         commands.put("restore-user-1", new Command.RestoreUser(USER));
         commands.put("rename-user-1", new Command.RenameUser(USER, "alice.smith"));

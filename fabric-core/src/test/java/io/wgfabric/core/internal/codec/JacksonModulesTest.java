@@ -31,11 +31,24 @@ class JacksonModulesTest {
     void valuesMatchFabricFormat() throws IOException {
         Map<String, ?> identities = Map.of(
                 "owner",
-                new NodeOwner(USER, "alice", GROUPS, TIME),
+                new NodeOwner(USER, "alice", true, GROUPS, TIME),
                 "grant",
                 new TagGrant(GoldenFileFixtures.NODE, "db", TIME, GoldenFileFixtures.PROVENANCE),
                 "user",
-                new UserInfo(USER, "alice", null, "alice", GROUPS, UserInfo.Status.ACTIVE, null, TIME, TIME, 1),
+                new UserInfo(
+                        USER,
+                        "alice",
+                        true,
+                        null,
+                        "alice",
+                        GROUPS,
+                        UserInfo.Status.ACTIVE,
+                        null,
+                        TIME,
+                        TIME,
+                        TIME,
+                        TIME,
+                        1),
                 "item",
                 new AccessItem(AccessItem.Kind.JOIN_RULE, "ci", "ci", false, null, TIME, AccessItem.Action.KEEP));
         for (Map<String, ?> values : List.of(

@@ -409,7 +409,7 @@ class NodeExpiryAndRotationTest {
     @Test
     void endsTemporaryTagsAndSignInsOnTime() {
         Actor alice = TestStateMachine.userActor("1", "alice", null);
-        submit(TestStateMachine.allowUserNodes(1, Duration.ofSeconds(60), false));
+        submit(TestStateMachine.allowUserNodes(1, Duration.ofSeconds(60)));
         submit(alice, TestStateMachine.signIn(alice, TestStateMachine.STAFF));
         submit(alice, new InternalCommand.EnrollNode(TokenId.of(1), NodeRole.PEER));
         submit(TestStateMachine.joinNode(TokenId.of(1), 1, NodeRole.PEER));

@@ -11,6 +11,7 @@ import io.wgfabric.api.internal.state.KeyRotation;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.internal.state.OperatorId;
+import io.wgfabric.api.internal.state.ProviderAccount;
 import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
@@ -114,7 +115,7 @@ final class RandomStateCommandGenerator {
                     SYSTEM,
                     random.nextInt(5) == 0
                             ? new Command.SetIdentityProvider(null)
-                            : TestStateMachine.allowUserNodes(3, Duration.ofSeconds(10 + random.nextInt(200)), false));
+                            : TestStateMachine.allowUserNodes(3, Duration.ofSeconds(10 + random.nextInt(200))));
         }
         Actor actor = randomUser(random);
         NodeId owned = state.nodes().values().stream()
@@ -122,8 +123,9 @@ final class RandomStateCommandGenerator {
                 .findFirst()
                 .orElse(node)
                 .id();
-        SortedSet<String> groups = TreePSet.of(random.nextInt(5) == 0 ? "guests" : "staff", pick(TAGS, random));
-        int roll = random.nextInt(16);
+        SortedSet<String> groups =
+                TreePSet.of(random.nextInt(5) == 0 ? "guests" : "staff", "admins", pick(TAGS, random));
+        int roll = random.nextInt(20);
         if (roll < 3 || state.access().users().isEmpty()) {
             return new GeneratedCommand(actor, TestStateMachine.signIn(actor, groups));
         }
@@ -135,7 +137,7 @@ final class RandomStateCommandGenerator {
                             : new InternalCommand.RenewSignIn(owned));
         }
         User user = pick(List.copyOf(state.access().users().values()), random);
-        User.Session session = user.session();
+
         return new GeneratedCommand(
                 SYSTEM,
                 switch (roll) {
@@ -143,11 +145,22 @@ final class RandomStateCommandGenerator {
                     case 9 -> new Command.RenameUser(user.id(), pick(NAMES, random) + random.nextInt(2));
                     case 10 -> new Command.RemoveUser(user.id(), random.nextBoolean());
                     case 11, 12 -> new Command.RestoreUser(user.id());
+                    case 13 ->
+                        random.nextInt(3) == 0
+                                ? new Command.SuspendUser(user.id(), "stolen")
+                                : new Command.ResumeUser(user.id());
+                    case 14 ->
+                        new Command.LinkUser(
+                                user.id(),
+                                Objects.requireNonNull(actor.user()).issuer(),
+                                actor.user().subject());
+                    case 15 -> new Command.SetNodeOwner(node.id(), random.nextBoolean() ? user.id() : null);
+                    case 16 -> new Command.SetNodeExpiry(owned, Duration.ofSeconds(random.nextInt(10)));
                     default ->
-                        session == null
+                        user.isLocal()
                                 ? new Command.SetUserGroups(user.id(), groups)
-                                : new InternalCommand.RecheckUser(
-                                        user.id(), session.revision(), random.nextInt(3) == 0 ? null : groups);
+                                : TestStateMachine.recheck(
+                                        user, pick(List.of(ProviderAccount.CheckResult.values()), random), groups);
                 });
     }
 

@@ -104,9 +104,9 @@ class SimulationMutationTest {
                         "quarantine ended early"),
                 mutant(
                         "nodes do not follow their owner",
-                        CORE + "state/UserHandler.java",
-                        "node.withOwner(user.toOwner(expires));",
-                        "node;",
+                        CORE + "state/NodeOwnerHandler.java",
+                        "updated = node.withOwner(user.toOwner(expires));",
+                        "updated = node;",
                         "stale copy of its owner"),
                 mutant(
                         "agent accepts an older revision",

@@ -31,6 +31,7 @@ import java.util.Objects;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
+import org.pcollections.TreePSet;
 
 /** A state machine in which each member of the group {@code staff} may own two nodes. Node N joins with token N. */
 abstract class AccessTestBase {
@@ -38,13 +39,15 @@ abstract class AccessTestBase {
     static final Duration HOUR = Duration.ofHours(1);
     static final Actor ALICE = userActor("1", "alice", null);
     static final Actor BOB = userActor("2", "bob", null);
+    static final Actor ALICE_AS_ADMIN = userActor("1", "alice", OperatorRole.ADMIN);
+    static final SortedSet<String> STAFF_AND_ADMINS = TreePSet.of("staff", "admins");
     static final NodeId FIRST = NodeId.of(1);
 
     final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
 
     @BeforeEach
     final void configureProvider() {
-        machine.commit(allowUserNodes(2, EXPIRY, false));
+        machine.commit(allowUserNodes(2, EXPIRY));
     }
 
     static Command enroll(long token) {

@@ -47,7 +47,7 @@ class AuditChangesTest extends AccessTestBase {
     void recordsWhatATokenGrantsAndANodeLoses() {
         assertRecords(
                 "+expires=2026-01-01T01:00:00Z +groups=staff +owner=carol +role=peer +tags=db,prod +uses=unlimited;"
-                        + " carol: +groups=staff +name=carol",
+                        + " carol: +groups=staff +name=carol +nameApproved=true",
                 createOwnedToken(1, "carol", STAFF, "db", "prod"));
         machine.join(TokenId.of(1), 1).orThrow();
         assertEquals(
@@ -68,7 +68,7 @@ class AuditChangesTest extends AccessTestBase {
     void keepsTheNamesThatActorAndSubjectHad() {
         Actor operator = create(TestStateMachine.SYSTEM, credential(7, OperatorRole.OPERATOR, null), "carol", HOUR);
         assertEquals(
-                "+expires=2026-01-01T01:00:00Z +name=credential7 +owner=carol +role=operator; carol: +name=carol",
+                "+expires=2026-01-01T01:00:00Z +name=credential7 +owner=carol +role=operator; carol: +name=carol +nameApproved=true",
                 lastAuditEntry().detail());
         joinServer(operator, 1);
         machine.commit(operator, new Command.RenameNode(FIRST, new NodeName("db")));
@@ -91,7 +91,7 @@ class AuditChangesTest extends AccessTestBase {
 
     @Test
     void recordsOnlyTheSettingsThatChanged() {
-        assertRecords("-nodes.maxPerUser=2 +nodes.maxPerUser=3", allowUserNodes(3, EXPIRY, false));
+        assertRecords("-nodes.maxPerUser=2 +nodes.maxPerUser=3", allowUserNodes(3, EXPIRY));
         assertRecords("+flowLogs=true", new Command.SetMeshSettings(MeshSettings.DEFAULT.withFlowLogs(true)));
         assertRecords("dns: +services.db=prod", new Command.SetService(new NodeName("db"), "prod"));
         machine.commit(policyWithRules(1));

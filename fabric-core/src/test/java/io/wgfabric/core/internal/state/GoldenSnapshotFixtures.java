@@ -35,6 +35,7 @@ import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.NodeRoutingConfig;
 import io.wgfabric.api.internal.state.PolicyVersion;
 import io.wgfabric.api.internal.state.PresharedKeyState;
+import io.wgfabric.api.internal.state.ProviderAccount;
 import io.wgfabric.api.internal.state.RemovedNode;
 import io.wgfabric.api.internal.state.SealingKeyState;
 import io.wgfabric.api.internal.state.SigningKeyType;
@@ -77,7 +78,7 @@ import org.pcollections.TreePSet;
  * changes to command handlers cannot affect them.
  */
 public final class GoldenSnapshotFixtures {
-    private static final Provenance BY_SYSTEM = new Provenance("test", "test", List.of(), TIME, null, null);
+    private static final Provenance BY_SYSTEM = new Provenance("test", "test", List.of(), null, TIME, null, null);
 
     private GoldenSnapshotFixtures() {}
 
@@ -251,18 +252,28 @@ public final class GoldenSnapshotFixtures {
 
     /** Returns a state with users, their nodes, token and credential, a join rule and a temporary tag. */
     private static FabricState withUsers() {
-        var session = new User.Session(new Revision(40), TIME, Bytes.parseHex("01aadd"), true);
+        var signIn = new ProviderAccount.SignIn(new Revision(40), TIME, Bytes.parseHex("01aadd"));
+        var account = new ProviderAccount(ProviderAccount.State.REFUSED, TIME, TIME, signIn, new Revision(41));
         var alice = new User(
                 USER,
                 GoldenFileFixtures.PROVIDER.issuer(),
                 "248289761001",
                 "alice",
+                false,
                 GoldenFileFixtures.GROUPS,
                 TIME,
-                session,
-                null);
-        var local = new User(User.idOf("", "bob"), "", "bob", "bob", TreePSet.empty(), TIME, null, null);
-        var removed = new User(User.idOf("", "eve"), "", "eve", "eve", TreePSet.empty(), TIME, null, LATER);
+                account,
+                "laptop stolen",
+                null,
+                List.of());
+        User local = User.local("bob", TIME);
+        User linked = User.local("dan", TIME)
+                .withIdentity(alice.issuer(), "4", List.of())
+                .withAccount(new ProviderAccount(ProviderAccount.State.LINKED, TIME, null, null, Revision.ZERO));
+        User withoutToken = User.local("fay", TIME)
+                .withIdentity(alice.issuer(), "5", List.of())
+                .withAccount(ProviderAccount.unknown(TIME).afterSignIn(new Revision(40), TIME, null));
+        User removed = User.local("eve", TIME).withRemoved(LATER);
         Actor withoutRole =
                 Actor.user(new Actor.User(alice.issuer(), alice.subject(), alice.name(), null), "192.0.2.1");
         var token = new Token(
@@ -301,7 +312,7 @@ public final class GoldenSnapshotFixtures {
             draft.tokens = draft.tokens.plus(token.id(), token);
             draft.operators = draft.operators.plus(LIMITED_OPERATOR.id(), LIMITED_OPERATOR);
             draft.access = AccessTable.of(
-                    List.of(alice, local, removed),
+                    List.of(alice, local, removed, linked, withoutToken),
                     List.of(new JoinRule.StoredJoinRule(GoldenFileFixtures.JOIN_RULE, PROVENANCE)),
                     List.of(new TagGrant(NODE, "core", LATER, PROVENANCE)));
         });

@@ -129,11 +129,11 @@ class LimitedAccessTest extends AccessTestBase {
         machine.commit(new InternalCommand.RecordCredentialUse(OperatorId.of(2), START));
 
         assertEquals(
-                new Provenance(ADMIN.id(), "admin", List.of(), START, null, used),
+                new Provenance(ADMIN.id(), "admin", List.of(), null, START, null, used),
                 Objects.requireNonNull(machine.state.operators().get(OperatorId.of(2)))
                         .provenance());
         assertEquals(
-                new Provenance(actor.id(), "credential2", List.of(user("carol").id()), used, null, used),
+                new Provenance(actor.id(), "credential2", List.of(user("carol").id()), null, used, null, used),
                 machine.token(TokenId.of(1)).provenance());
     }
 

@@ -20,6 +20,7 @@ import io.wgfabric.api.internal.state.KeyRotation;
 import io.wgfabric.api.internal.state.MeshSettings;
 import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.internal.state.OperatorId;
+import io.wgfabric.api.internal.state.ProviderAccount;
 import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.internal.state.Topology;
 import io.wgfabric.api.internal.state.User;
@@ -96,7 +97,7 @@ class MalformedCommandTest {
                 new Command.RetireSigningKey(SigningKeyType.TOKEN, 1),
                 new Command.SetMeshSettings(new MeshSettings(Topology.HUB, Duration.ofDays(30))),
                 new InternalCommand.SetPresharedKeys(1, 1, Bytes.of(new byte[9])),
-                TestStateMachine.allowUserNodes(1, Duration.ofDays(1), true),
+                TestStateMachine.allowUserNodes(1, Duration.ofDays(1)),
                 TestStateMachine.createOwnedToken(5, "bob", STAFF),
                 TestStateMachine.signIn(ALICE, STAFF),
                 TestStateMachine.setJoinRule("other"),
@@ -105,9 +106,15 @@ class MalformedCommandTest {
                 new InternalCommand.EnrollNode(TokenId.of(5), NodeRole.PEER),
                 new InternalCommand.RenewSignIn(NodeId.of(1)),
                 new InternalCommand.ExpireSignIn(NodeId.of(1)),
-                new InternalCommand.RecheckUser(ALICE.id(), SESSION, STAFF),
-                new InternalCommand.StoreRefreshTokens(
-                        List.of(new InternalCommand.RefreshToken(ALICE.id(), SESSION, Bytes.of(new byte[9])))),
+                new InternalCommand.RecheckUsers(List.of(new InternalCommand.UserCheck(
+                        ALICE.id(), SESSION, ProviderAccount.CheckResult.CONFIRMED, STAFF, Bytes.of(new byte[9])))),
+                new Command.SuspendUser(BOB, "stolen"),
+                new Command.ResumeUser(BOB),
+                new Command.LinkUser(BOB, "https://sso.example.net", "17"),
+                new Command.SetNodeOwner(NodeId.of(1), BOB),
+                new Command.SetNodeExpiry(NodeId.of(1), Duration.ofHours(1)),
+                new InternalCommand.OpenSession(),
+                new InternalCommand.DownloadBackup(),
                 new Command.RemoveUser(BOB, true),
                 new Command.RestoreUser(BOB),
                 new Command.RenameUser(BOB, "robert"),
@@ -125,7 +132,7 @@ class MalformedCommandTest {
     @MethodSource("commands")
     void missingFieldNeverMakesStateMachineThrow(Command command) {
         TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
-        machine.commit(TestStateMachine.allowUserNodes(2, Duration.ofDays(1), false));
+        machine.commit(TestStateMachine.allowUserNodes(2, Duration.ofDays(1)));
         machine.commit(ALICE, TestStateMachine.signIn(ALICE, STAFF));
         assertEquals(SESSION, machine.state.revision());
         machine.commit(TestStateMachine.setJoinRule("ci"));

@@ -16,10 +16,12 @@ import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.codec.GoldenFileFixtures;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.InternalCommand;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.pcollections.TreePSet;
 
 /** Tests the management of API credentials. Covers creation, revocation and the permissions of each role. */
 class OperatorCredentialHandlerTest {
@@ -37,23 +39,27 @@ class OperatorCredentialHandlerTest {
         return new Command.RevokeOperator(OperatorId.of(id));
     }
 
-    private static Actor user(OperatorRole role, String name) {
-        return Actor.user(new Actor.User(GoldenFileFixtures.PROVIDER.issuer(), name, name, role), "");
+    private Actor signIn(String name, String group) {
+        Actor user = TestStateMachine.userActor(name, name, OperatorRole.ADMIN);
+        machine.commit(user, TestStateMachine.signIn(user, TreePSet.singleton(group)));
+        return user;
     }
 
     @Test
-    void userAccessRequiresProviderAndFollowsAccessLevel() {
-        Actor admin = user(OperatorRole.ADMIN, "alice");
-        machine.assertRejects(Reason.NOT_ALLOWED, admin, machine.createToken(7, NodeRole.PEER, 1));
+    void userHasTheRoleOfTheStoredGroups() {
+        machine.commit(TestStateMachine.allowUserNodes(1, Duration.ofDays(1)));
+        Actor unknown = TestStateMachine.userActor("1", "mallory", OperatorRole.ADMIN);
+        machine.assertRejects(Reason.NOT_ALLOWED, unknown, machine.createToken(7, NodeRole.PEER, 1));
 
-        machine.commit(operator(1), new Command.SetIdentityProvider(GoldenFileFixtures.PROVIDER));
-
+        Actor admin = signIn("alice", "admins");
         machine.commit(admin, create(2, "second", OperatorRole.VIEWER));
-        Actor operator = user(OperatorRole.OPERATOR, "admin:bob");
+        Actor operator = signIn("admin:bob", "operators");
         machine.commit(operator, machine.createToken(7, NodeRole.PEER, 1));
         machine.assertRejects(Reason.NOT_ALLOWED, operator, new Command.SetIdentityProvider(null));
-        machine.assertRejects(
-                Reason.NOT_ALLOWED, user(OperatorRole.VIEWER, "carol"), machine.createToken(8, NodeRole.PEER, 1));
+        machine.assertRejects(Reason.NOT_ALLOWED, signIn("carol", "staff"), machine.createToken(8, NodeRole.PEER, 1));
+
+        machine.commit(admin, new Command.SetIdentityProvider(null));
+        machine.assertRejects(Reason.NOT_ALLOWED, admin, machine.createToken(8, NodeRole.PEER, 1));
     }
 
     @Test

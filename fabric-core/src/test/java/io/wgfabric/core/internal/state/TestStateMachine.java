@@ -10,13 +10,16 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.api.internal.state.JoinRule;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.internal.state.OperatorId;
+import io.wgfabric.api.internal.state.ProviderAccount;
 import io.wgfabric.api.internal.state.Token;
+import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
@@ -57,7 +60,7 @@ public final class TestStateMachine {
     public static final Actor SYSTEM = Actor.system("test");
     public static final SortedSet<String> STAFF = TreePSet.singleton("staff");
     static final Actor ADMIN = new Actor(Actor.Kind.OPERATOR, OperatorId.of(1).text(), "");
-    private static final String ISSUER = "https://id.example.net";
+    static final String ISSUER = "https://id.example.net";
 
     public FabricState state = FabricState.empty();
     public Instant now = START;
@@ -190,15 +193,16 @@ public final class TestStateMachine {
     }
 
     /** Returns the command that lets each member of the group {@code staff} own nodes. */
-    public static Command allowUserNodes(int maxPerUser, Duration expiry, boolean trustNames) {
-        var nodes = new IdentityProvider.UserNodes(STAFF, maxPerUser, expiry, trustNames);
+    public static Command allowUserNodes(int maxPerUser, Duration expiry) {
+        var nodes = new IdentityProvider.UserNodes(STAFF, maxPerUser, expiry, false, true);
         return new Command.SetIdentityProvider(new IdentityProvider(
                 ISSUER,
                 "fabric",
                 List.of("openid"),
                 "groups",
-                Map.of(),
+                Map.of("admins", OperatorRole.ADMIN, "operators", OperatorRole.OPERATOR),
                 Duration.ofMinutes(5),
+                Duration.ofDays(1),
                 null,
                 null,
                 null,
@@ -210,7 +214,7 @@ public final class TestStateMachine {
     }
 
     public static Command signIn(Actor user, SortedSet<String> groups) {
-        return new InternalCommand.SignInUser(user.id(), groups, Bytes.of(new byte[9]));
+        return new InternalCommand.SignInUser(user.id(), groups, Bytes.of(new byte[9]), true);
     }
 
     /** Returns the command that makes {@code ci} the only join rule. */
@@ -282,5 +286,12 @@ public final class TestStateMachine {
         return assertInstanceOf(CommandOutcome.Rejected.class, outcome)
                 .rejection()
                 .message();
+    }
+
+    /** Returns the command that records a check of a user's latest sign-in. The groups may be null. */
+    public static Command recheck(User user, ProviderAccount.CheckResult result, @Nullable SortedSet<String> groups) {
+        Revision signIn = Objects.requireNonNull(user.account()).signInRevision();
+        return new InternalCommand.RecheckUsers(
+                List.of(new InternalCommand.UserCheck(user.id(), signIn, result, groups, null)));
     }
 }

@@ -23,11 +23,14 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.state.ProviderAccount;
 import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.node.NodeOwner;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.InternalCommand;
 import java.util.List;
@@ -42,19 +45,19 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.pcollections.TreePSet;
 
 class UserHandlerTest extends AccessTestBase {
-    private User.Session session() {
-        return Objects.requireNonNull(user("alice").session());
-    }
-
+    /** Null stands for a refusal. */
     private Command recheck(@Nullable SortedSet<String> groups) {
-        return new InternalCommand.RecheckUser(ALICE.id(), session().revision(), groups);
+        return TestStateMachine.recheck(
+                user("alice"),
+                groups == null ? ProviderAccount.CheckResult.REFUSED : ProviderAccount.CheckResult.CONFIRMED,
+                groups);
     }
 
     @Test
     void nodeFollowsItsOwnersNameAndGroups() {
         joinAs(ALICE, 1);
         assertEquals(
-                new NodeOwner(ALICE.id(), "alice", STAFF, START.plus(EXPIRY)),
+                new NodeOwner(ALICE.id(), "alice", true, STAFF, START.plus(EXPIRY)),
                 machine.node(1).owner());
         assertEquals(List.of("alice"), lastAuditEntry().changes().get(0).added().get("owner"));
 
@@ -124,13 +127,16 @@ class UserHandlerTest extends AccessTestBase {
     void lateResultsDoNotAffectANewerSignIn() {
         joinAs(ALICE, 1);
         Command refusal = recheck(null);
-        var rotated = new InternalCommand.RefreshToken(ALICE.id(), session().revision(), Bytes.parseHex("0102"));
+        Revision earlier = Objects.requireNonNull(user("alice").account()).signInRevision();
+        var rotated = new InternalCommand.UserCheck(
+                ALICE.id(), earlier, ProviderAccount.CheckResult.CONFIRMED, null, Bytes.parseHex("0102"));
         machine.commit(ALICE, signIn(ALICE, STAFF));
-        User.Session newer = session();
+        User newer = user("alice");
 
-        assertRejects(Reason.PRECONDITION_FAILED, SYSTEM, refusal);
-        machine.commit(new InternalCommand.StoreRefreshTokens(List.of(rotated)));
-        assertEquals(newer, session());
+        machine.commit(refusal);
+        machine.commit(new InternalCommand.RecheckUsers(List.of(rotated)));
+
+        assertEquals(newer, user("alice"));
     }
 
     @Test
@@ -141,7 +147,7 @@ class UserHandlerTest extends AccessTestBase {
         machine.commit(new Command.SetIdentityProvider(null));
         assertStates(EXPIRED, ACTIVE, ACTIVE);
 
-        machine.commit(allowUserNodes(2, HOUR, false));
+        machine.commit(allowUserNodes(2, HOUR));
         assertStates(ACTIVE, ACTIVE, ACTIVE);
         assertEquals(user("alice").toOwner(START.plus(HOUR)), machine.node(1).owner());
         assertEquals(user("customer").toOwner(null), machine.node(2).owner());
@@ -213,11 +219,32 @@ class UserHandlerTest extends AccessTestBase {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void newUserGetsANameFromThePolicyOnlyIfNamesAreTrusted(boolean trustNames) {
-        machine.commit(allowUserNodes(2, EXPIRY, trustNames));
+    void newUserGetsANameFromThePolicyOnlyIfItIsVerified(boolean verified) {
         machine.commit(allow("user:alice", "*"));
-        joinAs(ALICE, 1);
-        assertEquals(trustNames, machine.node(1).labels().contains("user:alice"));
+
+        machine.commit(ALICE, new InternalCommand.SignInUser(ALICE.id(), STAFF, null, verified));
+        joinAfter(ALICE, enroll(1), 1);
+
+        assertEquals(verified, machine.node(1).labels().contains("user:alice"));
+    }
+
+    @Test
+    void chosenNameGrantsNothingUntilItIsApproved() {
+        machine.commit(ALICE, new InternalCommand.SignInUser(ALICE.id(), STAFF, null, false));
+        joinAfter(ALICE, enroll(1), 1);
+        joinServer(ADMIN, 2);
+
+        assertEquals(Set.of("group:staff"), machine.node(1).labels());
+        Stream.of(
+                        allow("user:alice", "*"),
+                        new Command.LinkUser("alice", "https://sso.example.net", "17"),
+                        new Command.SetNodeOwner(NodeId.of(2), "alice"),
+                        new Command.CreateOperator(credential(2, OperatorRole.VIEWER, null), "alice", null, null))
+                .forEach(command -> assertRejects(Reason.INVALID, ADMIN, command));
+
+        machine.commit(ADMIN, new Command.RenameUser(ALICE.id(), "alice"));
+        machine.commit(allow("user:alice", "*"));
+        assertEquals(Set.of("user:alice", "group:staff"), machine.node(1).labels());
     }
 
     @Test

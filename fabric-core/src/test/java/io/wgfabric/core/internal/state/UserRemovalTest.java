@@ -21,6 +21,7 @@ import io.wgfabric.api.node.NodeState;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.command.Command;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -28,9 +29,10 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.pcollections.TreePSet;
 
 class UserRemovalTest extends AccessTestBase {
-    private static final Actor ALICE_AS_ADMIN = userActor("1", "alice", OperatorRole.ADMIN);
+
     private static final Command REMOVE = new Command.RemoveUser(ALICE.id(), false);
 
     private Actor createAdmin(Actor creator, long id, @Nullable String owner) {
@@ -43,6 +45,7 @@ class UserRemovalTest extends AccessTestBase {
         joinAs(ALICE, 1);
         joinAs(BOB, 2);
         joinServer(ADMIN, 3);
+        machine.commit(ALICE, signIn(ALICE, STAFF_AND_ADMINS));
         joinServer(ALICE_AS_ADMIN, 4);
         machine.commit(ALICE_AS_ADMIN, setJoinRule("ci"));
         joinAfter(SYSTEM, admitWorkload(5), 5);
@@ -67,7 +70,7 @@ class UserRemovalTest extends AccessTestBase {
                 keepInfrastructure ? 1 : 0, machine.state.access().joinRules().size());
         assertEquals(Set.of("web"), machine.node(2).tags());
         assertEquals(Set.of(OperatorId.of(1)), machine.state.operators().keySet());
-        assertNull(user("alice").session());
+        assertNull(Objects.requireNonNull(user("alice").account()).refreshToken());
         for (long token : new long[] {4, 6, 7}) {
             assertEquals(Reason.TOKEN_REVOKED, reasonOf(machine.join(TokenId.of(token), 9)));
         }
@@ -76,6 +79,7 @@ class UserRemovalTest extends AccessTestBase {
 
     @Test
     void removalFollowsAChainOfCredentialsEvenIfOneIsRevoked() {
+        machine.commit(ALICE, signIn(ALICE, STAFF_AND_ADMINS));
         Actor first = createAdmin(ALICE_AS_ADMIN, 2, null);
         Actor second = createAdmin(first, 3, "another-owner");
         joinServer(second, 1);
@@ -90,22 +94,24 @@ class UserRemovalTest extends AccessTestBase {
 
     @Test
     void managerStaysAndCanReplaceTheLastAdminCredential() {
-        Actor last = createAdmin(ALICE_AS_ADMIN, 2, null);
+        Actor last = createAdmin(ADMIN, 2, "carol");
+        String carol = user("carol").id();
         machine.commit(new Command.RevokeOperator(OperatorId.of(1)));
         machine.commit(last, machine.createToken(1, NodeRole.MGMT, 1));
         machine.joinManager(TokenId.of(1), 1).orThrow();
 
-        machine.commit(last, REMOVE);
+        machine.commit(last, new Command.RemoveUser(carol, false));
 
         assertStates(ACTIVE);
         assertEquals(Set.of(), machine.state.operators().keySet());
         Actor replacement = createAdmin(new Actor(Actor.Kind.MANAGER, FIRST.text(), ""), 3, null);
-        machine.commit(replacement, new Command.RestoreUser(ALICE.id()));
+        machine.commit(replacement, new Command.RestoreUser(carol));
     }
 
     @Test
     void removedUserCanDoNothingUntilRestored() {
         joinAs(ALICE, 1);
+        machine.commit(BOB, signIn(BOB, TreePSet.singleton("operators")));
         assertRejects(Reason.NOT_ALLOWED, userActor("2", "bob", OperatorRole.OPERATOR), REMOVE);
         machine.commit(ADMIN, REMOVE);
         Command restore = new Command.RestoreUser(ALICE.id());

@@ -19,15 +19,14 @@ final class OperatorApiConnection {
 
     OperatorApiConnection(Path file) throws IOException {
         this.file = file;
-        contents = ManagerApiClientFactory.signInClient().readCurrent(file);
+        contents = OperatorCredentialFile.read(file);
         client = ManagerApiClientFactory.forOperator(file);
     }
 
     /** Returns the API client, recreating it if the operator credential file has changed. */
     synchronized ControlPlaneClient client() {
         try {
-            OperatorCredentialFile current =
-                    ManagerApiClientFactory.signInClient().readCurrent(file);
+            OperatorCredentialFile current = OperatorCredentialFile.read(file);
             if (!current.equals(contents)) {
                 client = ManagerApiClientFactory.forOperator(file);
                 contents = current;

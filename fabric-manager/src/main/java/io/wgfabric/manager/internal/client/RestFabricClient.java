@@ -73,6 +73,7 @@ import io.wgfabric.manager.internal.rest.messages.CreateOperatorResponse;
 import io.wgfabric.manager.internal.rest.messages.OperatorInfo;
 import io.wgfabric.manager.internal.rest.messages.SignInMessages.IdentityProviderHealth;
 import io.wgfabric.manager.internal.rest.messages.SigningKeyInfo;
+import io.wgfabric.manager.internal.rest.messages.UserMessages;
 import io.wgfabric.manager.internal.rest.messages.UserMessages.JoinRulesResponse;
 import io.wgfabric.manager.internal.rest.messages.UserMessages.RenameUserRequest;
 import io.wgfabric.manager.internal.rest.messages.UserMessages.SetGroupsRequest;
@@ -225,6 +226,19 @@ public final class RestFabricClient implements FabricClient {
     }
 
     @Override
+    public ManagerResponse<NodeInfo> setNodeOwner(String node, @Nullable String owner) {
+        return owner == null
+                ? call("DELETE", nodePath(node) + "/owner", null, NodeInfo.class)
+                : call("PUT", nodePath(node) + "/owner", new UserMessages.SetOwnerRequest(owner), NodeInfo.class);
+    }
+
+    @Override
+    public ManagerResponse<NodeInfo> setNodeExpiry(String node, Duration ttl) {
+        return call(
+                "PUT", nodePath(node) + "/expiry", new UserMessages.SetExpiryRequest(ttl.toSeconds()), NodeInfo.class);
+    }
+
+    @Override
     public ManagerResponse<NodeInfo> setTags(String node, Set<String> tags, @Nullable String ifMatch) {
         return conditional(ifMatch)
                 .call("PUT", nodePath(node) + "/tags", new SetTagsRequest(new TreeSet<>(tags)), NodeInfo.class);
@@ -315,6 +329,22 @@ public final class RestFabricClient implements FabricClient {
     @Override
     public ManagerResponse<UserInfo> restoreUser(String user) {
         return call("POST", userPath(user) + "/restore", null, UserInfo.class);
+    }
+
+    @Override
+    public ManagerResponse<UserInfo> suspendUser(String user, String reason) {
+        return call("POST", userPath(user) + "/suspend", new UserMessages.SuspendUserRequest(reason), UserInfo.class);
+    }
+
+    @Override
+    public ManagerResponse<UserInfo> resumeUser(String user) {
+        return call("POST", userPath(user) + "/resume", null, UserInfo.class);
+    }
+
+    @Override
+    public ManagerResponse<UserInfo> linkUser(String user, String issuer, String subject) {
+        return call(
+                "POST", userPath(user) + "/link", new UserMessages.LinkUserRequest(issuer, subject), UserInfo.class);
     }
 
     @Override

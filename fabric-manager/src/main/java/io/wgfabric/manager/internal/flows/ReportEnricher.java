@@ -16,6 +16,7 @@ import io.wgfabric.manager.internal.flows.FlowBatch.Flow;
 import io.wgfabric.manager.internal.flows.FlowBatch.Header;
 import io.wgfabric.manager.internal.flows.FlowBatch.Row;
 import io.wgfabric.protocol.internal.access.TrafficSourceOrDestination;
+import io.wgfabric.protocol.internal.netmap.NodeVisibility;
 import io.wgfabric.protocol.internal.wire.FlowReport;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -23,6 +24,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -52,6 +54,7 @@ final class ReportEnricher {
     private final @Nullable AccessPolicy policy;
     private final Map<FlowReport.Host, Party> parties = new HashMap<>();
     private final Map<Party, String> texts = new HashMap<>();
+    private final Map<Cluster, NodeVisibility> visibilities = new IdentityHashMap<>();
     private int stringBytes;
 
     ReportEnricher(Node reporter, FlowReport report, Instant received, StateHistory history, FabricStateView current) {
@@ -76,7 +79,9 @@ final class ReportEnricher {
         List<Row> rows = new ArrayList<>();
         long dropped = report.dropped();
         for (FlowReport.Entry entry : report.entries()) {
-            if (stringBytes > MAX_STRING_BYTES || !(mayReport(then, entry) || mayReport(reporter, entry))) {
+            if (stringBytes > MAX_STRING_BYTES
+                    || !(mayReport(then, entry) || mayReport(reporter, entry))
+                    || !isPossibleSource(entry.source())) {
                 dropped += Math.max(1, entry.connections());
                 continue;
             }
@@ -92,6 +97,10 @@ final class ReportEnricher {
             rows.add(row(flow, initiator(source), entry.connections()));
         }
         for (FlowReport.Overflow overflow : report.overflows()) {
+            if (!isPossibleSource(overflow.source())) {
+                dropped += overflow.connections();
+                continue;
+            }
             Party source = party(overflow.source());
             rows.add(row(
                     Flow.dropped(stringBytes > MAX_STRING_BYTES ? "" : text(source)),
@@ -126,6 +135,30 @@ final class ReportEnricher {
         return node.isHub()
                 || Stream.of(entry.source().address(), entry.destination().address())
                         .anyMatch(address -> node.addresses().contains(address) || routeLength(node, address) >= 0);
+    }
+
+    /** Returns false for a node that the policy keeps away from the reporter, which must not spend that node's share. */
+    private boolean isPossibleSource(FlowReport.Host host) {
+        String initiator = initiator(party(host));
+        if (reporter.isRouter()
+                || !NodeId.isValid(initiator)
+                || initiator.equals(reporter.id().text())) {
+            return true;
+        }
+        List<FabricStateView> known = Stream.concat(Stream.of(current), states.stream())
+                .filter(state -> state.node(new NodeId(initiator)).isPresent())
+                .toList();
+        return known.isEmpty() || known.stream().anyMatch(state -> isConnected(state, new NodeId(initiator)));
+    }
+
+    private boolean isConnected(FabricStateView state, NodeId source) {
+        NodeVisibility visibility =
+                visibilities.computeIfAbsent(state.cluster().orElseThrow(), cluster -> NodeVisibility.of(state, null));
+        NodeVisibility.Scope own = visibility.scopeOf(state.node(reporter.id()).orElse(reporter));
+        return state.node(source)
+                .map(visibility::scopeOf)
+                .filter(own::isConnectedTo)
+                .isPresent();
     }
 
     /** Returns the length of a node's most specific route to an address outside the overlay, or -1 if it has none. */

@@ -52,7 +52,7 @@ public final class IdTokenVerifier {
 
     /**
      * Verifies a token's signature, issuer, audience and authorized party (OpenID Connect Core 1.0 section 3.1.3.7).
-     * One minute of clock skew is tolerated, so the caller must enforce {@link ProviderClaims#expiresAt}.
+     * One minute of clock skew is tolerated.
      *
      * @param nonce null for a token that was not requested by a browser
      */

@@ -40,6 +40,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -56,6 +57,15 @@ public final class OpenIdClient {
 
     /** RFC 8628 section 3.2. */
     private static final long DEFAULT_POLL_SECONDS = 5;
+
+    /** The errors that concern the client, and so say nothing about a user (RFC 6749 section 5.2). */
+    private static final Set<String> CLIENT_ERRORS =
+            Set.of("invalid_client", "unauthorized_client", "unsupported_grant_type");
+
+    private static final Set<String> SERVER_ERRORS = Set.of("server_error", "temporarily_unavailable");
+
+    /** Request Timeout and Too Many Requests, the 4xx statuses that do not concern a grant. */
+    private static final Set<Integer> TRANSIENT_STATUSES = Set.of(408, 429);
 
     private static final List<String> SECRET_PARAMETERS =
             List.of("code", "code_verifier", "device_code", "refresh_token");
@@ -265,8 +275,11 @@ public final class OpenIdClient {
         request.setAccept("application/json, application/jwt");
         ProviderTransport.Response response = transport.send(request);
         if (response.status() != 200) {
-            throw new SignInRejectedException("cannot read the '" + provider.groupsClaim()
-                    + "' claim: it is not in an ID token, and the UserInfo endpoint returned " + response);
+            throw new SignInRejectedException(
+                    "cannot read the '" + provider.groupsClaim()
+                            + "' claim: it is not in an ID token, and the UserInfo endpoint returned " + response,
+                    "",
+                    response.status() == 401);
         }
         return Optional.of(response.body().strip());
     }
@@ -290,9 +303,9 @@ public final class OpenIdClient {
         if (!provider.roles().isEmpty() && metadata.getDeviceAuthorizationEndpointURI() == null) {
             warnings.add("the CLI cannot sign in; enable the device authorization flow at the provider");
         }
-        if (provider.nodes() != null && !provider.scopes().contains("offline_access")) {
+        if (!provider.scopes().contains("offline_access") && !requestsOfflineAccessByParameter()) {
             warnings.add(
-                    "users' nodes may lose access when their browser session at the provider ends; add offline_access to signIn.scopes");
+                    "users' nodes and credentials may lose access when their browser session at the provider ends; add offline_access to signIn.scopes");
         }
         Scope supported = metadata.getScopes();
         provider.scopes().stream()
@@ -300,6 +313,12 @@ public final class OpenIdClient {
                 .forEach(scope ->
                         warnings.add("the provider does not advertise the scope '" + scope + "'; check signIn.scopes"));
         return warnings;
+    }
+
+    /** Google has this parameter in place of the scope. */
+    private boolean requestsOfflineAccessByParameter() {
+        return provider.authorizationParameters() != null
+                && "offline".equals(provider.authorizationParameters().get("access_type"));
     }
 
     private Tokens requestTokens(Map<String, List<String>> form) throws IOException {
@@ -330,14 +349,18 @@ public final class OpenIdClient {
             error = error.replace(value, "[redacted]")
                     .replace(URLEncoder.encode(value, StandardCharsets.UTF_8), "[redacted]");
         }
-        if (code.equals("invalid_client") || (response.status() == 401 && !code.equals("invalid_grant"))) {
+        if (CLIENT_ERRORS.contains(code) || (response.status() == 401 && !code.equals("invalid_grant"))) {
             throw transport.failure("it rejected the client '" + clientId + "': " + error
                     + "; check signIn.client, clientSecretFile and clientAuthMethod");
         }
-        if (code.isEmpty() || code.equals("server_error") || code.equals("temporarily_unavailable")) {
+        if (code.isEmpty() || SERVER_ERRORS.contains(code) || response.status() >= 500) {
             throw transport.failure("unexpected response from " + endpoint + ": " + error);
         }
-        throw new SignInRejectedException("identity provider rejected the request: " + error, code);
+        // Providers use all kinds of codes for a grant that has ended, so any other error counts.
+        throw new SignInRejectedException(
+                "identity provider rejected the request: " + error,
+                code,
+                !TRANSIENT_STATUSES.contains(response.status()));
     }
 
     private HTTPRequest formRequest(URI endpoint, Map<String, List<String>> form, Optional<String> secret) {

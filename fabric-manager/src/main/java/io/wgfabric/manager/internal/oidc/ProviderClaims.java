@@ -1,8 +1,8 @@
 package io.wgfabric.manager.internal.oidc;
 
 import io.wgfabric.protocol.internal.codec.Json;
-import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -30,22 +30,26 @@ public final class ProviderClaims {
         return claims.path("sub").asString("");
     }
 
-    /** Returns the time at which an ID token was issued. */
-    public Instant issuedAt() {
-        return Instant.ofEpochSecond(claims.path("iat").asLong(0));
-    }
-
-    /** Returns the time at which an ID token expires. */
-    public Instant expiresAt() {
-        return Instant.ofEpochSecond(claims.path("exp").asLong(0));
-    }
-
     /** Returns a name to display for the user. */
     public Optional<String> name() {
         return Stream.of("preferred_username", "email", "name")
                 .flatMap(name -> claims.path(name).stringValueOpt().stream())
                 .filter(name -> !name.isBlank())
                 .findFirst();
+    }
+
+    /**
+     * Returns whether the provider vouches for a name: it is the user's verified email address, or a user name that users cannot
+     * choose. A display name never counts.
+     */
+    public boolean vouchesFor(String name, boolean trustUserNames) {
+        return (hasVerifiedEmail() && name.equals(claims.path("email").asString("")))
+                || (trustUserNames
+                        && name.equals(claims.path("preferred_username").asString("")));
+    }
+
+    private boolean hasVerifiedEmail() {
+        return claims.path("email_verified").asBoolean(false);
     }
 
     /** Returns whether a claim is present. */
@@ -63,20 +67,28 @@ public final class ProviderClaims {
         return claims.has(claim) ? claims.path(claim) : nested;
     }
 
-    /** Returns the groups in a claim, which must be a string or a list of strings. */
+    /** Returns the groups in a claim, which must be a string, a list of strings, or an object whose keys are the groups. */
     public List<String> groups(String claim) throws SignInRejectedException {
         if (!has(claim)) {
             throw new SignInRejectedException(explainMissing(claim), SignInRejectedException.NO_GROUPS);
         }
-        if (claim.equals("email") && !claims.path("email_verified").asBoolean(false)) {
+        if (claim.equals("email") && !hasVerifiedEmail()) {
             throw new SignInRejectedException(
                     "the 'email' claim grants no role unless 'email_verified' is true",
                     SignInRejectedException.NO_GROUPS);
         }
         JsonNode value = find(claim);
+        if (value.isObject()) {
+            return value.propertyStream()
+                    .filter(group ->
+                            !group.getValue().isEmpty() || group.getValue().asBoolean(false))
+                    .map(Map.Entry::getKey)
+                    .toList();
+        }
         List<JsonNode> groups = value.isArray() ? value.valueStream().toList() : List.of(value);
         if (!groups.stream().allMatch(JsonNode::isString)) {
-            throw new SignInRejectedException("the '" + claim + "' claim must be a string or a list of strings");
+            throw new SignInRejectedException(
+                    "the '" + claim + "' claim must be a string, a list of strings or an object");
         }
         return groups.stream().map(JsonNode::asString).toList();
     }

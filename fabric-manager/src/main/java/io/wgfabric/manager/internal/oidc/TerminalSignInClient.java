@@ -4,13 +4,10 @@ import io.wgfabric.manager.internal.rest.messages.SignInMessages.DeviceSignIn;
 import io.wgfabric.manager.internal.rest.messages.SignInMessages.UserTokenRequest;
 import io.wgfabric.manager.internal.rest.messages.SignInMessages.UserTokenResponse;
 import io.wgfabric.manager.internal.storage.OperatorCredentialFile;
-import io.wgfabric.manager.internal.storage.OperatorCredentialFile.OidcSession;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -19,11 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /** The CLI's side of single sign-on. It connects only to managers. Calls block. Thread-safe. */
 public final class TerminalSignInClient {
-    /** Covers a manager's requests to a slow provider. A retry at another manager could reuse a refresh token. */
+    /** Covers a manager's requests to a slow provider.  A retry at another manager would find the device code used. */
     private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(30);
-
-    /** The longest time between refreshes, which bounds how long a change of the settings can lock a user out. */
-    private static final Duration MAX_CREDENTIAL_USE = Duration.ofSeconds(30);
 
     /** Increase in the polling interval after {@code slow_down} or a failure (RFC 8628 section 3.5). */
     private static final long SLOW_DOWN_SECONDS = 5;
@@ -52,10 +46,11 @@ public final class TerminalSignInClient {
         long interval = device.intervalSeconds();
         for (long waited = interval; waited < device.lifetimeSeconds(); waited += interval) {
             TimeUnit.SECONDS.sleep(interval);
-            UserTokenResponse response = requestToken(client, new UserTokenRequest(device.deviceCode()));
+            UserTokenResponse response = post(
+                    client, "/v1/sign-in/token", new UserTokenRequest(device.deviceCode()), UserTokenResponse.class);
             String reason = response.retryReason();
             if (reason == null) {
-                return withResponse(base, response);
+                return base.withCredential(Objects.requireNonNull(response.credential()));
             }
             if (!reason.equals(UserTokenResponse.PENDING)) {
                 interval += SLOW_DOWN_SECONDS;
@@ -66,52 +61,6 @@ public final class TerminalSignInClient {
             }
         }
         throw new IOException("timed out waiting for the sign-in code to be confirmed");
-    }
-
-    /** Reads a credential file, after renewing and saving a user's credential if that is due. */
-    public OperatorCredentialFile readCurrent(Path file) throws IOException {
-        OperatorCredentialFile stored = OperatorCredentialFile.read(file);
-        return dueRefreshToken(stored) == null
-                ? stored
-                : OperatorCredentialFile.update(file, current -> refresh(current, file));
-    }
-
-    private static @Nullable String dueRefreshToken(OperatorCredentialFile contents) {
-        OidcSession session = contents.signIn();
-        return session == null || Instant.now().isBefore(session.renewAt()) ? null : session.refreshToken();
-    }
-
-    private OperatorCredentialFile refresh(OperatorCredentialFile current, Path file) throws IOException {
-        String token = dueRefreshToken(current);
-        if (token == null) {
-            return current; // another process was faster
-        }
-        UserTokenResponse response;
-        try {
-            response = requestToken(connector.apply(current), new UserTokenRequest(token));
-        } catch (ControlPlaneException e) {
-            throw new IOException(
-                    e.getMessage() + (e.status() == 401 ? "; sign in again with 'fabric operator login'" : ""), e);
-        }
-        OperatorCredentialFile refreshed = withResponse(current, response);
-        if (response.retryReason() != null) {
-            refreshed.write(file);
-            throw new IOException(response.retryReason());
-        }
-        return refreshed;
-    }
-
-    private static OperatorCredentialFile withResponse(OperatorCredentialFile base, UserTokenResponse response) {
-        Instant renewAt =
-                Instant.now().plusSeconds(Math.min(MAX_CREDENTIAL_USE.toSeconds(), response.lifetimeSeconds() / 2));
-        return base.withSession(
-                Objects.requireNonNullElse(response.credential(), base.credential()),
-                new OidcSession(response.refreshToken(), renewAt));
-    }
-
-    private static UserTokenResponse requestToken(ControlPlaneClient client, UserTokenRequest request)
-            throws IOException {
-        return post(client, "/v1/sign-in/token", request, UserTokenResponse.class);
     }
 
     private static <T> T post(ControlPlaneClient client, String path, @Nullable Object body, Class<T> type) {

@@ -21,10 +21,10 @@ import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.core.internal.service.DefaultUserDirectory;
 import io.wgfabric.core.internal.service.EnrollmentService;
-import io.wgfabric.manager.internal.rest.auth.AuthFilter;
 import io.wgfabric.manager.internal.rest.auth.CsrfGuard;
 import io.wgfabric.manager.internal.rest.auth.NodeSignInBroker;
 import io.wgfabric.manager.internal.rest.auth.OidcAuthenticator;
+import io.wgfabric.manager.internal.rest.identity.SignInExpiry;
 import io.wgfabric.manager.internal.rest.messages.ApiRequests.SignInRequest;
 import io.wgfabric.manager.internal.rest.messages.UserMessages;
 import io.wgfabric.manager.internal.rest.messages.UserMessages.AccountCredential;
@@ -39,9 +39,9 @@ import io.wgfabric.protocol.internal.wire.EnrollmentMessages;
 import io.wgfabric.protocol.internal.wire.EnrollmentMessages.NodeSignIn;
 import io.wgfabric.protocol.internal.wire.EnrollmentMessages.NodeSignInRequest;
 import io.wgfabric.protocol.internal.wire.EnrollmentMessages.NodeSignInResult;
+import io.wgfabric.protocol.internal.wire.HeartbeatResponse.SignInStatus;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -57,11 +57,11 @@ final class AccountResource {
     private final EnrollmentService enrollment;
     private final NodeSignInBroker broker;
 
-    AccountResource(RestApiDependencies context, AsyncRestResponder support, AuthFilter auth, OidcAuthenticator oidc) {
+    AccountResource(RestApiDependencies context, AsyncRestResponder support, OidcAuthenticator oidc) {
         this.context = context;
         this.support = support;
         enrollment = new EnrollmentService(context.fabric(), context.keyring());
-        broker = new NodeSignInBroker(context.fabric(), oidc, enrollment, auth);
+        broker = new NodeSignInBroker(context.fabric(), oidc, enrollment);
     }
 
     List<ApiRoute> routes() {
@@ -164,7 +164,7 @@ final class AccountResource {
                         .orElse(0),
                 ownNodes(exchange, view)
                         .sorted(Comparator.comparing(Node::name))
-                        .map(this::row)
+                        .map(node -> row(view, node))
                         .toList());
     }
 
@@ -173,7 +173,9 @@ final class AccountResource {
         return view.nodes().stream().filter(node -> node.isOwnedBy(user));
     }
 
-    private UserMessages.OwnedNode row(Node node) {
+    private UserMessages.OwnedNode row(FabricStateView view, Node node) {
+        Optional<SignInStatus> signIn =
+                SignInExpiry.of(view, node, context.fabric().time());
         return new UserMessages.OwnedNode(
                 node.id(),
                 node.name(),
@@ -185,7 +187,8 @@ final class AccountResource {
                         .map(last -> last.heartbeat().os())
                         .orElse(null),
                 node.joined(),
-                Objects.requireNonNull(node.owner()).expires());
+                signIn.map(SignInStatus::expires).orElse(null),
+                node.isActive() && signIn.filter(SignInStatus::expiresSoon).isPresent());
     }
 
     private void previewApproval(RestExchange exchange) {

@@ -14,16 +14,22 @@ import io.micrometer.core.instrument.util.NamedThreadFactory;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.IdentityProvider;
+import io.wgfabric.api.security.UserInfo;
 import io.wgfabric.core.internal.command.Fabric;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
+import io.wgfabric.core.internal.service.DefaultUserDirectory;
 import io.wgfabric.manager.internal.metrics.ManagerActivity;
 import io.wgfabric.manager.internal.metrics.MetricsHistory;
 import io.wgfabric.manager.internal.metrics.NodeHealthCollector;
 import io.wgfabric.manager.internal.metrics.NodeLifecycleMetrics;
 import io.wgfabric.manager.internal.metrics.RaftLogMetrics;
 import io.wgfabric.manager.internal.relay.Relay;
+import io.wgfabric.manager.internal.rest.identity.SignInExpiry;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetails;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
+import io.wgfabric.protocol.internal.wire.HeartbeatResponse;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
@@ -158,6 +164,14 @@ final class ManagerMetrics implements AutoCloseable {
                             StatusResource.stateTimeSkew(c.fabric().view(), clusterTime));
                 });
         gauge(
+                "fabric.users.unconfirmed",
+                "Number of users whom the identity provider neither confirms nor refuses",
+                c -> countUnconfirmedUsers(c.fabric().view()));
+        gauge(
+                "fabric.devices.expiring",
+                "Number of users' devices whose sign-in expires soon, which their WireGuard apps cannot show",
+                ManagerMetrics::countExpiringDevices);
+        gauge(
                 "fabric.nodes.unfiltered",
                 "Number of nodes that do not enforce the access policy",
                 c -> c.fabric().view().cluster().flatMap(Cluster::accessPolicy).isEmpty()
@@ -247,6 +261,22 @@ final class ManagerMetrics implements AutoCloseable {
 
     private static long epochSeconds(@Nullable Instant time) {
         return time == null ? 0 : time.getEpochSecond();
+    }
+
+    private static long countUnconfirmedUsers(FabricStateView view) {
+        IdentityProvider provider = view.cluster().map(Cluster::provider).orElse(null);
+        return view.users().stream()
+                .filter(user -> DefaultUserDirectory.status(user, provider) == UserInfo.Status.UNCONFIRMED)
+                .count();
+    }
+
+    private static long countExpiringDevices(RestApiDependencies context) {
+        FabricStateView view = context.fabric().view();
+        return view.nodes().stream()
+                .filter(node -> node.isDevice() && node.isActive())
+                .flatMap(node -> SignInExpiry.of(view, node, context.fabric().time()).stream())
+                .filter(HeartbeatResponse.SignInStatus::expiresSoon)
+                .count();
     }
 
     private static long countUnfilteredNodes(RestApiDependencies context) {

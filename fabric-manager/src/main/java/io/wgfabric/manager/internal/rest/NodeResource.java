@@ -11,13 +11,10 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.internal.ClusterLimits;
-import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.DnsSettings;
 import io.wgfabric.api.internal.state.FabricStateView;
-import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.RemovedNode;
-import io.wgfabric.api.node.NodeOwner;
 import io.wgfabric.api.node.NodeSummary;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.Membership;
@@ -26,11 +23,13 @@ import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.core.internal.manager.RouteFailoverPlanner;
 import io.wgfabric.manager.client.model.NodeInfo;
+import io.wgfabric.manager.internal.rest.identity.SignInExpiry;
 import io.wgfabric.manager.internal.rest.messages.ApiRequests;
 import io.wgfabric.manager.internal.rest.messages.ApiRequests.QuarantineRequest;
 import io.wgfabric.manager.internal.rest.messages.ApiRequests.RenameNodeRequest;
 import io.wgfabric.manager.internal.rest.messages.ApiRequests.SetHubRequest;
 import io.wgfabric.manager.internal.rest.messages.ApiRequests.SetTagsRequest;
+import io.wgfabric.manager.internal.rest.messages.UserMessages;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
@@ -65,9 +64,6 @@ final class NodeResource {
 
     /** The maximum burst of updates that a node may make to its own record. */
     static final int UPDATE_BURST = 20;
-
-    /** How long before a sign-in expires its node warns, unless that is more than a quarter of its lifetime. */
-    private static final Duration EXPIRY_WARNING = Duration.ofDays(7);
 
     private static final double UPDATES_PER_SECOND = 1 / 30.0;
 
@@ -192,24 +188,13 @@ final class NodeResource {
     }
 
     private HeartbeatResponse.@Nullable SignInStatus signInStatus(ApiCallerIdentity caller) {
-        NodeOwner owner = caller instanceof ApiCallerIdentity.Member member
-                ? member.node().owner()
+        return caller instanceof ApiCallerIdentity.Member member
+                ? SignInExpiry.of(
+                                context.fabric().view(),
+                                member.node(),
+                                context.fabric().time())
+                        .orElse(null)
                 : null;
-        if (owner == null || owner.expires() == null) {
-            return null;
-        }
-        Duration warning = context.fabric()
-                .view()
-                .cluster()
-                .map(Cluster::provider)
-                .map(IdentityProvider::nodes)
-                .map(settings -> settings.expiry().dividedBy(4))
-                .filter(quarter -> quarter.compareTo(EXPIRY_WARNING) < 0)
-                .orElse(EXPIRY_WARNING);
-        return new HeartbeatResponse.SignInStatus(
-                owner.name(),
-                owner.expires(),
-                context.fabric().time().plus(warning).isAfter(owner.expires()));
     }
 
     /**
@@ -313,6 +298,21 @@ final class NodeResource {
     void rename(RestExchange exchange) {
         RenameNodeRequest body = exchange.parseBody(RenameNodeRequest.class);
         change(exchange, (actor, request, node) -> nodes.rename(actor, request, node, body.name()));
+    }
+
+    void setOwner(RestExchange exchange) {
+        String owner = exchange.parseBody(UserMessages.SetOwnerRequest.class).owner();
+        update(exchange, node -> new Command.SetNodeOwner(node, owner));
+    }
+
+    void removeOwner(RestExchange exchange) {
+        update(exchange, node -> new Command.SetNodeOwner(node, null));
+    }
+
+    void setExpiry(RestExchange exchange) {
+        Duration ttl = Duration.ofSeconds(
+                exchange.parseBody(UserMessages.SetExpiryRequest.class).ttlSeconds());
+        update(exchange, node -> new Command.SetNodeExpiry(node, ttl));
     }
 
     void setTags(RestExchange exchange) {

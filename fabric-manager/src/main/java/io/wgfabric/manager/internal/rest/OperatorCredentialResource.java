@@ -5,6 +5,7 @@ import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.
 import io.wgfabric.api.CommandRejectedException;
 import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
@@ -73,7 +74,8 @@ final class OperatorCredentialResource {
                 operator.tags(),
                 owner,
                 operator.expires(),
-                context.credentialUses().provenanceOf(operator));
+                context.credentialUses().provenanceOf(operator),
+                view.credentialProblem(operator).map(Message::toString).orElse(null));
     }
 
     void listCreated(RestExchange exchange) {

@@ -140,7 +140,7 @@ final class RestRouteTable {
         tokens = new JoinTokenResource(context, support);
         status = new StatusResource(context, support);
         addresses = new IpAddressResource(context, support);
-        backups = new BackupResource(context, support);
+        backups = new BackupResource(context, support, auth);
         joins = new NodeJoinResource(context, support, auth, metrics);
         operators = new OperatorCredentialResource(context, support);
         signing = new SigningKeyResource(context, support);
@@ -161,7 +161,7 @@ final class RestRouteTable {
                         new PolicyPreviewResource(context.flows(), support).routes(),
                         new UserResource(context.api().users(), support, context.fabric()::time).routes(),
                         new JoinRuleResource(context.fabric(), context.keyring(), context.rejections()).routes(),
-                        new AccountResource(context, support, auth, oidc).routes())
+                        new AccountResource(context, support, oidc).routes())
                 .flatMap(List::stream)
                 .toList();
     }
@@ -266,7 +266,7 @@ final class RestRouteTable {
                 route(DELETE, "/v1/nodes/{id}", nodes::remove, OPERATOR, MANAGER, LEAVING)
                         .named(ApiTag.NODES, "removeNode")
                         .describedAs("Permanently removes a node and revokes its join token."
-                                + " A node can also call this to leave the cluster.")
+                                + " A node that is not quarantined can also call this to leave the cluster.")
                         .parameter(NODE_ID)
                         .query("reason", String.class, "Reason for the removal, shown as the cause of the status.")
                         .query("keep-token", boolean.class, "Remove the node but keep its join token valid."),
@@ -330,6 +330,23 @@ final class RestRouteTable {
                         .describedAs("Renames a node, which also changes its DNS name.")
                         .parameter(NODE_ID)
                         .accepts(ApiRequests.RenameNodeRequest.class)
+                        .returns(NodeInfo.class),
+                route(PUT, "/v1/nodes/{id}/owner", nodes::setOwner, ADMIN)
+                        .named(ApiTag.NODES, "setNodeOwner")
+                        .describedAs("Gives a peer or device another owner, and restarts its sign-in.")
+                        .parameter(NODE_ID)
+                        .accepts(UserMessages.SetOwnerRequest.class)
+                        .returns(NodeInfo.class),
+                route(DELETE, "/v1/nodes/{id}/owner", nodes::removeOwner, ADMIN)
+                        .named(ApiTag.NODES, "removeNodeOwner")
+                        .describedAs("Makes a node independent of its owner, so that it no longer expires.")
+                        .parameter(NODE_ID)
+                        .returns(NodeInfo.class),
+                route(PUT, "/v1/nodes/{id}/expiry", nodes::setExpiry, OPERATOR, MANAGER)
+                        .named(ApiTag.NODES, "setNodeExpiry")
+                        .describedAs("Extends or ends the sign-in of a user's node.")
+                        .parameter(NODE_ID)
+                        .accepts(UserMessages.SetExpiryRequest.class)
                         .returns(NodeInfo.class),
                 route(PUT, "/v1/nodes/{id}/tags", nodes::setTags, OPERATOR, MANAGER)
                         .named(ApiTag.NODES, "setNodeTags")
@@ -654,11 +671,11 @@ final class RestRouteTable {
                         .failsWith(401, 424),
                 route(POST, "/v1/sign-in/token", provider::issueToken, ANYONE)
                         .named(ApiTag.SESSIONS, "issueUserToken")
-                        .describedAs("Exchanges a device code or refresh token for a user credential.")
+                        .describedAs("Exchanges a device code for a user credential that lasts 12 hours.")
                         .accepts(SignInMessages.UserTokenRequest.class)
                         .returns(SignInMessages.UserTokenResponse.class)
                         .withoutIdempotencyKey()
-                        .failsWith(401, 424),
+                        .failsWith(401, 403, 424),
                 route(POST, "/v1/sign-in/links", sessions::createLink, VIEWER)
                         .named(ApiTag.SESSIONS, "createSignInLink")
                         .describedAs("Creates a single-use link that signs the caller in to this manager's web UI.")

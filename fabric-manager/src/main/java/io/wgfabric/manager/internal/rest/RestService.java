@@ -58,11 +58,10 @@ public final class RestService implements RequestHandler, AutoCloseable {
 
     /**
      * The URL paths that are exempt from the per-IP rate limit. Otherwise one client could block them for others at the
-     * same IP address. A failed health check restarts the manager, and a join or refresh is counted only after its
+     * same IP address. A failed health check restarts the manager, and a join is counted only after its
      * token is checked.
      */
-    private static final Set<String> RATE_LIMIT_EXEMPT_PATHS =
-            Set.of("/healthz", "/readyz", "/v1/join", "/v1/sign-in/token");
+    private static final Set<String> RATE_LIMIT_EXEMPT_PATHS = Set.of("/healthz", "/readyz", "/v1/join");
 
     /** The HTTP date format (RFC 9110 section 5.6.7). */
     private static final DateTimeFormatter HTTP_DATE = DateTimeFormatter.ofPattern(
@@ -87,15 +86,25 @@ public final class RestService implements RequestHandler, AutoCloseable {
                 context,
                 NetmapUpdateSender.STALL_TIMEOUT,
                 new RateLimiter(System::nanoTime, AuthFilter.ANONYMOUS_BURST, AuthFilter.ANONYMOUS_PER_SECOND),
+                new RateLimiter(System::nanoTime, OidcAuthenticator.SOURCE_BURST, OidcAuthenticator.SOURCE_PER_SECOND),
                 MAX_STREAMS);
     }
 
-    RestService(RestApiDependencies context, Duration stallTimeout, RateLimiter anonymousLimiter, int maxStreams) {
+    RestService(
+            RestApiDependencies context,
+            Duration stallTimeout,
+            RateLimiter anonymousLimiter,
+            RateLimiter signInLimiter,
+            int maxStreams) {
         this.context = context;
         ClusterTrustManager trust = new ClusterTrustManager(
                 context.keyring()::trustBundle, context.keyring().cluster(), identity -> true, context.clock());
         WebUiSessionStore sessions = new WebUiSessionStore(context.clock());
-        oidc = new OidcAuthenticator(new IdentityProviderStore(context.fabric(), context.keyring()), context.clock());
+        oidc = new OidcAuthenticator(
+                context.fabric(),
+                new IdentityProviderStore(context.fabric(), context.keyring()),
+                signInLimiter,
+                context.clock());
         auth = new AuthFilter(
                 context.fabric(), trust, context.rejections(), anonymousLimiter, sessions, oidc, context.clock());
         broadcaster = new NetmapUpdateSender(context, stallTimeout, maxStreams);
@@ -179,7 +188,8 @@ public final class RestService implements RequestHandler, AutoCloseable {
         String session = authorization == null ? RestExchange.cookie(request, WebUiSessionStore.COOKIE) : null;
 
         boolean exempt = RATE_LIMIT_EXEMPT_PATHS.contains(match.route().path());
-        return auth.authenticate(request.certificates(), authorization, session, request.remoteAddress(), exempt)
+        return CompletableFuture.completedFuture(request.certificates())
+                .thenApply(chain -> auth.authenticate(chain, authorization, session, request.remoteAddress(), exempt))
                 .thenCompose(caller -> dispatch(request, match, caller, session, headers))
                 .exceptionally(failure -> reject(request, failure))
                 .thenApply(response -> {

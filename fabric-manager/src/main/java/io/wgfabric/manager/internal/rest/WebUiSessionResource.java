@@ -4,8 +4,11 @@ import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.
 
 import io.wgfabric.api.ApiProblemType;
 import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.api.internal.state.OperatorId;
+import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.manager.internal.oidc.OpenIdClient.SignInAttempt;
 import io.wgfabric.manager.internal.rest.auth.AuthFilter;
@@ -27,6 +30,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -67,28 +71,35 @@ final class WebUiSessionResource {
         }
 
         @Override
-        public CompletableFuture<ApiCallerIdentity> toCaller(String remoteAddress) {
-            return CompletableFuture.completedFuture(fabric.view()
-                    .operator(operator)
-                    .map(current -> ApiCallerIdentity.of(current, remoteAddress, fabric.time()))
-                    .orElse(new ApiCallerIdentity.Anonymous(remoteAddress, "this operator was revoked")));
+        public ApiCallerIdentity toCaller(String remoteAddress) {
+            FabricStateView view = fabric.view();
+            return view.operator(operator)
+                    .map(current -> ApiCallerIdentity.of(current, view, remoteAddress, fabric.time()))
+                    .orElse(new ApiCallerIdentity.Anonymous(remoteAddress, "this operator was revoked"));
         }
     }
 
     void open(RestExchange exchange) {
-        support.respondInline(exchange, startSession(exchange, credentialOwner(exchange)), 201, session -> session);
+        exchange.sendJson(201, startSession(exchange, credentialOwner(exchange)));
     }
 
-    private CompletableFuture<SessionInfo> startSession(RestExchange exchange, WebUiSessionStore.SessionOwner owner) {
-        return owner.toCaller(exchange.caller().remoteAddress()).thenApply(caller -> {
-            if (!(caller instanceof ApiCallerIdentity.ApiUser user)) {
-                throw unauthenticated("cannot sign in: this credential no longer has access to the cluster");
-            }
-            String secret = sessions.open(owner);
-            exchange.header("Set-Cookie", WebUiSessionStore.COOKIE + "=" + secret + COOKIE_ATTRIBUTES)
-                    .noStore();
-            return session(user, secret);
-        });
+    private SessionInfo startSession(RestExchange exchange, WebUiSessionStore.SessionOwner owner) {
+        if (!(owner.toCaller(exchange.caller().remoteAddress()) instanceof ApiCallerIdentity.ApiUser user)) {
+            throw unauthenticated("cannot sign in: this credential no longer has access to the cluster");
+        }
+        if (user instanceof ApiCallerIdentity.OperatorUser) {
+            auth.rateLimitAudited(user);
+            // The audit entry is not awaited, because operators need the web UI most when there is no quorum.
+            var unused = context.fabric()
+                    .submit(
+                            user.actor(),
+                            new RequestId("session:" + UUID.randomUUID()),
+                            new InternalCommand.OpenSession());
+        }
+        String secret = sessions.open(owner);
+        exchange.header("Set-Cookie", WebUiSessionStore.COOKIE + "=" + secret + COOKIE_ATTRIBUTES)
+                .noStore();
+        return session(user, secret);
     }
 
     /**
@@ -192,7 +203,7 @@ final class WebUiSessionResource {
                 .thenCompose(request -> request.state() == null
                         ? CompletableFuture.completedFuture(redeemLink(request))
                         : redeemAuthorizationCode(exchange, request))
-                .thenCompose(owner -> startSession(exchange, owner));
+                .thenApply(owner -> startSession(exchange, owner));
         CompletableFuture<SessionInfo> audited = opened.whenComplete((session, failure) -> {
             if (failure != null) {
                 auth.recordRejection(exchange.caller(), "POST /v1/sign-in");

@@ -10,12 +10,14 @@ import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.UserInfo;
 import io.wgfabric.core.internal.backup.Backup;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.InternalCommand.RecoverCluster;
 import io.wgfabric.core.internal.manager.ClusterKeyring;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.replica.OfflineStateLoader;
+import io.wgfabric.core.internal.service.DefaultUserDirectory;
 import io.wgfabric.core.internal.state.model.FabricState;
 import io.wgfabric.jgroups.internal.StoppedRaftLog;
 import io.wgfabric.manager.internal.rest.outages.Outage;
@@ -69,8 +71,10 @@ public final class BackupRestorer {
      * @param revision the first revision of the new epoch
      * @param predecessor the manager whose place the new one has taken, or null
      * @param outages what has not come back
+     * @param usersInGracePeriod the users who may have to sign in again
      */
-    public record Result(Revision revision, @Nullable Node predecessor, List<Outage> outages) {}
+    public record Result(
+            Revision revision, @Nullable Node predecessor, List<Outage> outages, List<UserInfo> usersInGracePeriod) {}
 
     /**
      * Reads and fully verifies a backup without changing anything.
@@ -183,7 +187,12 @@ public final class BackupRestorer {
             return new Result(
                     restored.revision(),
                     restored.predecessorOf(self).orElse(null),
-                    OutageDetector.current(restored, id -> settings.tunnel(), false));
+                    OutageDetector.current(restored, id -> settings.tunnel(), false),
+                    restored.users().stream()
+                            .filter(each ->
+                                    each.account() != null && each.account().isInGracePeriod())
+                            .map(DefaultUserDirectory.describer(restored))
+                            .toList());
         } catch (IOException | RuntimeException e) {
             ManagerLauncher.cleanUp(directory, fabric, true);
             throw e;

@@ -46,7 +46,7 @@ public final class ManagerApiClientFactory {
     }
 
     public static ClientWithTrust forOperatorWithTrust(Path file) throws IOException {
-        OperatorCredentialFile operator = signInClient().readCurrent(file);
+        OperatorCredentialFile operator = OperatorCredentialFile.read(file);
         ClusterTrustManager trust = managerTrust(trustBundleOf(operator), operator.cluster());
         return forOperator(
                 operator,

@@ -3,23 +3,24 @@ package io.wgfabric.manager.internal.rest;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.manager.http.RestResponse;
 import io.wgfabric.protocol.internal.wire.JoinRequest;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
 
 /** Tests that anonymous requests hold nothing that users need. One side is blocked while the other is served. */
+@Tag("slow")
 class AnonymousIsolationTest extends SingleSignOnTestBase {
     private final List<CompletableFuture<RestResponse>> stalled = new ArrayList<>();
-
-    private String forgedToken() throws Exception {
-        return FakeIdentityProvider.sign(provider.claims("2", "mallory"), FakeIdentityProvider.newKey());
-    }
 
     private void stallSignIns(int sources) {
         for (int i = 0; i < 80 * sources; i++) {
@@ -28,12 +29,12 @@ class AnonymousIsolationTest extends SingleSignOnTestBase {
         await().until(() -> provider.stalledRequests.get() > 0);
     }
 
-    /** Asserts that an ID token and a session work, including the session's refresh. */
+    /** Asserts that a session works, and that its user is rechecked. */
     private void assertUserIsServed(Map<String, String> session) throws Exception {
-        provider.nextIdToken = provider.sign(provider.claims("1", "alice"));
-        assertEquals(200, status(bearer(provider.nextIdToken)));
         assertEquals(200, status(session));
-        manager.clock.advance(TOKEN_LIFETIME);
+        int issued = provider.issued.get();
+        manager.clock.advance(provider.settings().recheck());
+        await().until(() -> provider.issued.get() > issued);
         assertEquals(200, status(session));
         assertFalse(stalled.get(0).isDone(), "the user was served only after the stalled request timed out");
     }
@@ -54,30 +55,28 @@ class AnonymousIsolationTest extends SingleSignOnTestBase {
     }
 
     @Test
-    void forgedTokensShareOneKeyRequestAndDoNotBlockUsers() throws Exception {
-        Map<String, String> session = signIn("1");
-        provider.stallKeys = true;
-        Map<String, String> forged = bearer(forgedToken());
-        for (int i = 0; i < ANONYMOUS_BURST; i++) {
-            stalled.add(getSession(forged));
-        }
-        await().until(() -> provider.stalledRequests.get() > 0);
+    void pollsReachTheProviderOnlyAtTheirInterval() throws Exception {
+        provider.reply(FakeIdentityProvider.DEVICE_GRANT, 400, Map.of("error", "authorization_pending"));
+        JsonNode device = json(startDeviceSignIn());
 
-        // The user has the same source address as the forger.
-        assertEquals(429, status(forged));
-        assertUserIsServed(session);
-        assertEquals(2, provider.keyRequests.get());
+        for (int i = 0; i < 60; i++) {
+            assertResponse(200, "authorization_pending", poll(device));
+        }
+
+        assertTrue(provider.tokenRequests.get() < 10, provider.tokenRequests + " polls");
     }
 
     @Test
-    @Tag("slow")
-    void forgedTokensDoNotKeepOutANewSigningKey() throws Exception {
-        for (int i = 0; i < 3; i++) {
-            assertEquals(401, status(bearer(forgedToken())));
+    void eachSourceHasAShareOfTheProvider() throws Exception {
+        provider.reply("/token", 400, Map.of("error", "invalid_grant"));
+        Set<Integer> statuses = new HashSet<>();
+        for (int i = 0; i < ANONYMOUS_BURST - 1; i++) {
+            statuses.add(redeem("198.51.100.1", "guessed").get().status());
         }
-        provider.key = FakeIdentityProvider.newKey();
 
-        assertEquals(200, status(bearer(provider.sign(provider.claims("1", "alice")))));
+        assertEquals(Set.of(401, 429), statuses);
+        provider.restoreReply("/token");
+        assertEquals(200, status(signIn("1")));
     }
 
     @Test

@@ -36,7 +36,10 @@ import java.nio.file.Files;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -233,6 +236,46 @@ class FlowResourceTest {
         manager.context.flows().tick();
         report(db, 0, entry(host(web), host(db), 1));
         assertEquals(1, only("").connections());
+    }
+
+    @Test
+    void nodeHasAShareOfTheReportsThatAManagerAccepts() throws Exception {
+        enable();
+        Entry[] entries = Collections.nCopies(FlowReport.MAX_ENTRIES, entry(host(db), host(web), 1))
+                .toArray(Entry[]::new);
+        Set<Integer> statuses = new HashSet<>();
+
+        for (int i = 0; i < 60; i++) {
+            statuses.add(send(db, 0, entries).status());
+        }
+
+        assertEquals(Set.of(204, 429), statuses);
+        report(web, 0, entry(host(web), host(db), 1));
+    }
+
+    @Test
+    void nodeCannotBlameANodeThatCannotReachIt() throws Exception {
+        JoinedNode phone = join("phone", CreateTokenRequest.builder());
+        var rule = new AccessRule(List.of(PolicySelector.parse("tag:web")), List.of(PolicySelector.ANY), null);
+        apply(new Command.SetPolicy(new AccessPolicy(null, List.of(rule), null), false));
+        enable();
+        var report = new FlowReport(
+                new RequestId("report"),
+                0,
+                0,
+                manager.view().stateVersion(),
+                List.of(entry(host(phone), host(db), 1)),
+                List.of(new FlowReport.Overflow(host(phone), 900), new FlowReport.Overflow(host(web), 5)),
+                0);
+
+        assertStatus(204, manager.clientFor(db).send("POST", FlowReport.PATH, report));
+
+        assertEquals(List.of(), query("").records());
+        assertEquals(
+                List.of("null 901", "web 5"),
+                query("").drops().stream()
+                        .map(drop -> drop.source() + " " + drop.connections())
+                        .toList());
     }
 
     private JoinedNode join(String name, CreateTokenRequest.Builder token) throws Exception {

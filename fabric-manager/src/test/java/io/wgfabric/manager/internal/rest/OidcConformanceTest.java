@@ -106,6 +106,9 @@ class OidcConformanceTest extends SingleSignOnTestBase {
             email                   | {"email": "admins", "email_verified": true} | 200 | credential
             email                   | {"email": "admins"}                         | 401 | 'email_verified'
             roles                   | {"groups": ["admins"]}                      | 401 | no 'roles' claim
+            roles                   | {"roles": {"admins": {"1": "example.com"}}} | 200 | credential
+            roles                   | {"roles": {"admins": false}}                | 401 | 'roles' claim: []
+            hd                      | {"hd": "admins"}                            | 200 | credential
             groups                  | {"groups": ["/admins"]}                     | 401 | 'groups' claim: [/admins]
             groups                  | {"groups": [{"name": "admins"}]}            | 401 | list of strings
             groups                  | {"_claim_names": {"groups": "src1"}}        | 401 | fewer groups
@@ -127,10 +130,8 @@ class OidcConformanceTest extends SingleSignOnTestBase {
         assertResponse(401, "nonce", redeem(OFFICE, "code").get());
         SignedJWT symmetric = new SignedJWT(new JWSHeader(JWSAlgorithm.HS256), alice().build());
         symmetric.sign(new MACSigner(new byte[32]));
-        assertResponse(
-                401,
-                "signed with HS256",
-                getSession(bearer(symmetric.serialize())).get());
+        provider.nextIdToken = symmetric.serialize();
+        assertResponse(401, "signed with HS256", poll(json(startDeviceSignIn())));
     }
 
     @Test
@@ -148,28 +149,52 @@ class OidcConformanceTest extends SingleSignOnTestBase {
     void refreshWithoutIdTokenRechecksGroupsAndSurvivesAnOutage() throws Exception {
         Map<String, String> session = signIn("1");
         provider.nextIdToken = "";
-        manager.clock.advance(TOKEN_LIFETIME);
-        provider.reply("/userinfo", 503, "");
-        assertEquals(424, status(session));
-        provider.reply("/userinfo", 200, USER_INFO);
-        assertResponse(200, "\"role\":\"operator\"", getSession(session).get());
 
-        manager.clock.advance(provider.settings().recheck());
+        provider.reply("/userinfo", 503, "");
+        recheckUntil("unconfirmed");
+        assertEquals(200, status(session));
+        recheckUntil(session, 424, "has not confirmed alice");
+
+        provider.reply("/userinfo", 200, USER_INFO);
+        recheckUntil(session, 200, "\"role\":\"operator\"");
+
         provider.reply("/userinfo", 200, Map.of("sub", "1"));
-        assertResponse(401, "no 'groups' claim", getSession(session).get());
+        recheckUntil(session, 401, "in no group");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "400, invalid_grant, inactive",
+        "400, invalid_request, inactive",
+        "403, access_denied, inactive",
+        "500, invalid_request, unconfirmed",
+        "429, too_many_requests, unconfirmed",
+        "401, invalid_client, unconfirmed",
+        "400, unauthorized_client, unconfirmed",
+        "403, '', unconfirmed"
+    })
+    void onlyAClientErrorAboutTheGrantIsARefusal(int status, String error, String expected) throws Exception {
+        Map<String, String> session = signIn("1");
+        provider.reply("/token", status, error.isEmpty() ? "<html>Blocked</html>" : Map.of("error", error));
+
+        recheckUntil(expected);
+
+        assertEquals(expected.equals("inactive") ? 401 : 200, status(session));
     }
 
     @Test
-    void onlyARejectedGrantEndsASession() throws Exception {
-        Map<String, String> session = signIn("1");
-        manager.clock.advance(TOKEN_LIFETIME);
-        provider.reply("/token", 403, "<html>Blocked</html>");
-        assertResponse(424, "HTTP status 403", getSession(session).get());
+    void errorOfTheProviderIsShownWithoutSecrets() throws Exception {
         provider.reply("/token", 401, Map.of("error", "invalid_client"));
-        assertResponse(424, "clientSecretFile", getSession(session).get());
-        provider.reply("/token", 400, Map.of("error", "invalid_grant", "error_description", "bad:\r\nrefresh-1"));
+        assertResponse(424, "clientSecretFile", redeem(OFFICE, "canary").get());
+
+        provider.reply("/token", 400, Map.of("error", "invalid_grant", "error_description", "bad:\r\ncanary"));
         assertResponse(
-                401, "invalid_grant (bad: [redacted])", getSession(session).get());
+                401, "invalid_grant (bad: [redacted])", redeem(OFFICE, "canary").get());
+    }
+
+    @Test
+    void claimThatUsersChooseCannotNameGroups() throws Exception {
+        assertEquals(400, configure(Map.of("groupsClaim", "name")).status());
     }
 
     @Test
@@ -179,13 +204,15 @@ class OidcConformanceTest extends SingleSignOnTestBase {
                 200,
                 Map.of("access_token", "a", "id_token", provider.sign(alice().claim("nonce", ATTEMPT.nonce()))));
         Map<String, String> session = signIn("1");
-        assertHealth("offline_access");
-        manager.clock.advance(provider.settings().recheck());
+        assertHealth("issued no refresh token");
+        manager.clock.advance(provider.settings().recheck().multipliedBy(2));
         assertResponse(401, "offline_access", getSession(session).get());
     }
 
     @Test
     void healthCheckNamesTheProblem() throws Exception {
+        assertHealth("add offline_access");
+        configure(Map.of("scopes", List.of("openid", "offline_access")));
         assertHealth("{\"issuer\":\"" + provider.issuer() + "\",\"warnings\":[]}");
         provider.metadata.remove("device_authorization_endpoint");
         assertHealth("the CLI cannot sign in");

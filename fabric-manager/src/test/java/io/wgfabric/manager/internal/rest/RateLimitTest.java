@@ -117,7 +117,10 @@ class RateLimitTest {
                     new RateLimiter(() -> 0, 1, 1),
                     new WebUiSessionStore(clock),
                     new OidcAuthenticator(
-                            new IdentityProviderStore(server.context.fabric(), server.context.keyring()), clock),
+                            server.context.fabric(),
+                            new IdentityProviderStore(server.context.fabric(), server.context.keyring()),
+                            new RateLimiter(() -> 0, 1, 1),
+                            clock),
                     clock);
             for (int i = 0; i < AuthFilter.OPERATOR_WRITE_BURST; i++) {
                 auth.rateLimitWrite(caller(1, OperatorRole.OPERATOR));

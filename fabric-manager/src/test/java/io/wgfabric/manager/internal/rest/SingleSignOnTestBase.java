@@ -1,5 +1,6 @@
 package io.wgfabric.manager.internal.rest;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -29,9 +30,6 @@ import tools.jackson.databind.node.ObjectNode;
 abstract class SingleSignOnTestBase {
     static final int ANONYMOUS_BURST = 100;
     static final String OFFICE = "192.0.2.1";
-
-    /** The lifetime of the ID token with which {@link #signIn} opens a session. */
-    static final Duration TOKEN_LIFETIME = Duration.ofMinutes(2);
 
     static final SignInAttempt ATTEMPT = new SignInAttempt("secret", URI.create("https://m1/ui/"));
 
@@ -67,8 +65,8 @@ abstract class SingleSignOnTestBase {
         return getSession(headers).get().status();
     }
 
-    static Map<String, String> bearer(String idToken) {
-        return Map.of("Authorization", "Bearer " + idToken);
+    static Map<String, String> bearer(String credential) {
+        return Map.of("Authorization", "Bearer " + credential);
     }
 
     CompletableFuture<RestResponse> redeem(String source, String code) {
@@ -83,10 +81,7 @@ abstract class SingleSignOnTestBase {
 
     /** Signs in as a browser does, and returns the session's request headers. */
     Map<String, String> signIn(String subject) throws Exception {
-        long expiry = manager.clock.instant().plus(TOKEN_LIFETIME).getEpochSecond();
-        provider.nextIdToken = provider.sign(provider.claims(subject, "alice")
-                .claim("nonce", ATTEMPT.nonce())
-                .claim("exp", expiry));
+        provider.nextIdToken = provider.sign(provider.claims(subject, "alice").claim("nonce", ATTEMPT.nonce()));
         RestResponse response = redeem(OFFICE, "code").get();
         assertEquals(201, response.status(), new String(response.body(), StandardCharsets.UTF_8));
         return Map.of(
@@ -115,8 +110,8 @@ abstract class SingleSignOnTestBase {
         return Objects.requireNonNull(provider.requests.get(path), path);
     }
 
-    RestResponse requestToken(String field, JsonNode source) throws Exception {
-        return send(OFFICE, "POST", "/v1/sign-in/token", Map.of(), Map.of("grant", source.path(field)))
+    RestResponse poll(JsonNode device) throws Exception {
+        return send(OFFICE, "POST", "/v1/sign-in/token", Map.of(), Map.of("grant", device.path("deviceCode")))
                 .get();
     }
 
@@ -127,7 +122,34 @@ abstract class SingleSignOnTestBase {
     /** Signs in as the CLI does, with an ID token that has the given claims. */
     RestResponse signInTerminal(JWTClaimsSet.Builder claims) throws Exception {
         provider.nextIdToken = provider.sign(claims);
-        return requestToken("deviceCode", json(startDeviceSignIn()));
+        return poll(json(startDeviceSignIn()));
+    }
+
+    String credential(JWTClaimsSet.Builder claims) throws Exception {
+        RestResponse response = signInTerminal(claims);
+        assertResponse(200, "credential", response);
+        return json(response).path("credential").asString();
+    }
+
+    /** Lets one recheck interval pass, and waits until a session gets the given response. */
+    void recheckUntil(Map<String, String> session, int status, String text) {
+        manager.clock.advance(provider.settings().recheck());
+        await().atMost(Duration.ofSeconds(30))
+                .untilAsserted(
+                        () -> assertResponse(status, text, getSession(session).get()));
+    }
+
+    /** Lets one recheck interval pass, and waits until the user alice has the given status. */
+    void recheckUntil(String status) {
+        manager.clock.advance(provider.settings().recheck());
+        await().atMost(Duration.ofSeconds(30))
+                .untilAsserted(() -> assertEquals(
+                        status,
+                        manager.operatorClient()
+                                .send("GET", "/v1/users/alice")
+                                .json()
+                                .at("/user/status")
+                                .asString()));
     }
 
     JWTClaimsSet.Builder alice() {

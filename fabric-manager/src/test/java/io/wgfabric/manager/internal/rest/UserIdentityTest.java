@@ -4,11 +4,13 @@ import static io.wgfabric.manager.internal.rest.TestResponse.assertStatus;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
+import com.nimbusds.jwt.JWTClaimsSet;
 import io.wgfabric.core.internal.command.Command;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -17,9 +19,9 @@ import tools.jackson.databind.JsonNode;
 /** Tests that a user is identified by issuer and subject, and only by an ID token that was issued to the cluster. */
 class UserIdentityTest extends SingleSignOnTestBase {
     /** Creates a join token, always with the same request ID. */
-    private String createToken(String idToken) throws Exception {
+    private String createToken(String credential) throws Exception {
         TestResponse response =
-                manager.bearerClient(idToken).send("POST", "/v1/tokens", Map.of("role", "peer"), "same");
+                manager.bearerClient(credential).send("POST", "/v1/tokens", Map.of("role", "peer"), "same");
         assertStatus(201, response);
         return response.json().path("token").asString();
     }
@@ -27,7 +29,7 @@ class UserIdentityTest extends SingleSignOnTestBase {
     @Test
     void auditLogRecordsIssuerAndSubject() throws Exception {
         String subject = "s".repeat(255);
-        createToken(provider.sign(provider.claims(subject, "alice")));
+        createToken(credential(provider.claims(subject, "alice")));
 
         JsonNode entries =
                 manager.operatorClient().send("GET", "/v1/audit").json().path("items");
@@ -39,20 +41,25 @@ class UserIdentityTest extends SingleSignOnTestBase {
 
     @Test
     void namesakesDoNotShareRequestIds() throws Exception {
-        String first = createToken(provider.sign(provider.claims("1", "alice")));
+        String first = createToken(credential(provider.claims("1", "alice")));
 
-        assertNotEquals(first, createToken(provider.sign(provider.claims("2", "alice"))));
+        assertNotEquals(first, createToken(credential(provider.claims("2", "alice"))));
         try (FakeIdentityProvider other = new FakeIdentityProvider(manager.clock)) {
             manager.submit(new Command.SetIdentityProvider(other.settings()));
-            assertNotEquals(first, createToken(other.sign(other.claims("1", "alice"))));
+            other.nextIdToken = other.sign(other.claims("1", "alice"));
+            assertNotEquals(
+                    first,
+                    createToken(json(poll(json(startDeviceSignIn())))
+                            .path("credential")
+                            .asString()));
         }
     }
 
     @Test
     void retrySurvivesChangeOfNameAndRole() throws Exception {
         assertEquals(
-                createToken(provider.sign(provider.claims("1", "alice"))),
-                createToken(provider.sign(provider.claims("1", "alicia").claim("groups", List.of("operators")))));
+                createToken(credential(provider.claims("1", "alice"))),
+                createToken(credential(provider.claims("1", "alicia").claim("groups", List.of("operators")))));
     }
 
     @ParameterizedTest
@@ -69,32 +76,61 @@ class UserIdentityTest extends SingleSignOnTestBase {
         var claims = provider.claims("1", "alice")
                 .audience(List.of(audiences.split(" ", -1)))
                 .claim("azp", party);
-        assertEquals(expected, status(bearer(provider.sign(claims))));
+        assertEquals(expected, signInTerminal(claims).status());
     }
 
     @Test
     void rejectsMalformedSubject() throws Exception {
         for (String subject : List.of("s".repeat(256), "line\nbreak", "")) {
-            assertEquals(401, status(bearer(provider.sign(provider.claims(subject, "alice")))), subject);
+            assertEquals(401, signInTerminal(provider.claims(subject, "alice")).status(), subject);
         }
     }
 
     @Test
-    void refreshCannotChangeTheUserOfASession() throws Exception {
+    void idTokenIsNoCredential() throws Exception {
+        signIn("1");
+
+        assertEquals(401, status(bearer(provider.sign(alice()))));
+    }
+
+    @Test
+    @Tag("slow")
+    void anotherUserDoesNotConfirmASession() throws Exception {
         Map<String, String> session = signIn("1");
-        manager.clock.advance(TOKEN_LIFETIME);
         provider.nextIdToken = provider.sign(provider.claims("2", "alice"));
 
-        assertEquals(401, status(session));
+        recheckUntil("unconfirmed");
+        recheckUntil(session, 424, "has not confirmed alice");
     }
 
     @Test
     void withdrawnSigningKeyExpires() throws Exception {
-        Map<String, String> token = bearer(provider.sign(provider.claims("1", "alice")));
-        assertEquals(200, status(token));
+        assertEquals(200, signInTerminal(alice()).status());
+
         provider.key = FakeIdentityProvider.newKey();
         manager.clock.advance(Duration.ofMinutes(5));
 
-        assertEquals(401, status(token));
+        assertEquals(401, poll(json(startDeviceSignIn())).status());
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+        {"preferred_username": "ann"}                                     | false | false
+        {"preferred_username": "ann"}                                     | true  | true
+        {"preferred_username": "an n"}                                    | true  | false
+        {"name": "ann"}                                                   | true  | false
+        {"email": "a@x"}                                                  | true  | false
+        {"email": "a@x", "email_verified": true}                          | false | true
+        {"preferred_username": "b@x", "email": "a@x", "email_verified": true} | false | false
+        """)
+    void nameIsApprovedOnlyIfTheProviderVouchesForIt(String claims, boolean trustNames, boolean approved)
+            throws Exception {
+        configure(Map.of("nodes", Map.of("groups", List.of("staff"), "trustNames", trustNames)));
+        JWTClaimsSet.Builder token = alice().claim("preferred_username", null);
+        JWTClaimsSet.parse(claims).getClaims().forEach(token::claim);
+
+        credential(token);
+
+        assertEquals(approved, manager.view().users().iterator().next().nameApproved());
     }
 }

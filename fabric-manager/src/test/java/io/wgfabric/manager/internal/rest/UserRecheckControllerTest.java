@@ -4,10 +4,12 @@ import static io.wgfabric.manager.internal.rest.FakeIdentityProvider.REFRESH_GRA
 import static io.wgfabric.manager.internal.rest.TestResponse.assertStatus;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.core.internal.codec.StateCodec;
+import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.manager.internal.server.CapturedLog;
 import io.wgfabric.manager.internal.server.SecretScanner;
 import java.nio.charset.StandardCharsets;
@@ -77,21 +79,21 @@ class UserRecheckControllerTest extends ManagerTestBase {
     void accessFollowsTheProviderAcrossARotationOfTheSealingKey() throws Exception {
         identities.confirm("alice", "guests");
         recheckUntil(() -> laptop().isExpired());
-        assertEquals(Set.of("user:alice", "group:guests"), laptop().labels());
+        assertEquals(Set.of("group:guests"), laptop().labels());
         assertStatus(200, manager.operatorClient().send("POST", "/v1/sealing-key/rotate"));
 
         failRefreshes(400, "invalid_grant");
         recheckUntil(() -> laptop().status().cause().contains("no longer confirms user alice"));
-        assertEquals("suspended", get("/v1/users/alice").at("/user/status").asString());
+        assertEquals("inactive", get("/v1/users/alice").at("/user/status").asString());
 
         identities.confirm("alice", "staff", "dba");
         provider.restoreReply(REFRESH_GRANT);
         recheckUntil(() -> laptop().isActive());
-        assertEquals(Set.of("user:alice", "group:staff", "group:dba"), laptop().labels());
+        assertEquals(Set.of("group:staff", "group:dba"), laptop().labels());
     }
 
     @Test
-    void outageOrRejectedClientLocksNoOneOut() {
+    void outageOrRejectedClientEndsAccessOnlyAfterTheLimit() throws Exception {
         Node before = laptop();
         Map.of(503, "temporarily_unavailable", 401, "invalid_client").forEach((status, error) -> {
             int logged = log.text().length;
@@ -100,5 +102,13 @@ class UserRecheckControllerTest extends ManagerTestBase {
                     new String(log.text(), StandardCharsets.ISO_8859_1).indexOf("keep their access", logged) >= 0);
             assertEquals(before, laptop(), error);
         });
+        assertEquals("unconfirmed", get("/v1/users/alice").at("/user/status").asString());
+        assertTrue(manager.operatorClient().send("GET", "/metrics").body().contains("fabric_users_unconfirmed 1"));
+
+        // The node's own sign-in must outlast the limit.
+        manager.clock.advance(provider.settings().maxUnconfirmed().dividedBy(2));
+        manager.submit(new Command.SetNodeExpiry(laptop, TestIdentities.EXPIRY));
+        manager.clock.advance(provider.settings().maxUnconfirmed().dividedBy(2));
+        recheckUntil(() -> laptop().status().cause().contains("signIn.maxUnconfirmed"));
     }
 }

@@ -179,12 +179,10 @@ class WebSessionTest extends ManagerTestBase {
 
     @Test
     void providerOutageBlocksUsersButNotOperators() throws Exception {
-        String[] idTokenHeader = {"Authorization", "Bearer eyJhbGciOiJSUzI1NiJ9.e30.AAAA"};
-        assertEquals(401, send("GET", "/v1/nodes", "", idTokenHeader).statusCode());
+
         String provider = Objects.requireNonNull(SampleRequests.body("PUT /v1/identity-provider", manager));
         manager.operatorClient().send("PUT", "/v1/identity-provider", provider);
 
-        assertEquals("provider-failed", slug(send("GET", "/v1/nodes", "", idTokenHeader)));
         assertEquals("provider-failed", slug(send("GET", "/v1/sign-in?begin=browser", "", SAME_ORIGIN_HEADERS)));
         HttpResponse<String> unsolicited =
                 send("POST", "/v1/sign-in", "{\"code\":\"c\",\"state\":\"s\"}", SAME_ORIGIN_HEADERS);

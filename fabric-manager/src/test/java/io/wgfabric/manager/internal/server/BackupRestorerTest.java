@@ -86,9 +86,9 @@ class BackupRestorerTest extends ClusterTestBase {
         ManagerServer first = cluster.init("m1");
         ManagerServer second = cluster.joinManager("m2", first);
         TestPeer peer = cluster.joinPeer("peer", first);
+        backup("m2");
         FabricStateView backupView =
                 second.fabric().freshView().toCompletableFuture().join();
-        backup("m2");
         for (int i = 0; i < 5; i++) {
             TestCluster.issueToken(first, NodeRole.PEER, 1);
         }

@@ -45,12 +45,12 @@ public final class FakeIdentityProvider implements AutoCloseable {
     static final String STALLED_CODE = "stalled";
 
     final AtomicInteger stalledRequests = new AtomicInteger();
+    final AtomicInteger tokenRequests = new AtomicInteger();
     final AtomicInteger keyRequests = new AtomicInteger();
 
     /** The key that the provider publishes. */
     volatile ECKey key = newKey();
 
-    volatile boolean stallKeys;
     volatile String refreshTokenPrefix = "refresh-";
 
     /** The ID token for every other grant, or empty for none. */
@@ -107,8 +107,10 @@ public final class FakeIdentityProvider implements AutoCloseable {
         requests.put(path, request);
         if (path.equals("/keys")) {
             keyRequests.incrementAndGet();
+        } else if (path.equals("/token")) {
+            tokenRequests.incrementAndGet();
         }
-        if (form.contains(STALLED_CODE) || (stallKeys && path.equals("/keys"))) {
+        if (form.contains(STALLED_CODE)) {
             exchange.sendResponseHeaders(200, 0);
             stalledRequests.incrementAndGet();
             trickle(exchange.getResponseBody());
@@ -173,6 +175,7 @@ public final class FakeIdentityProvider implements AutoCloseable {
                 "groups",
                 Map.of("admins", OperatorRole.ADMIN, "operators", OperatorRole.OPERATOR),
                 Duration.ofMinutes(10),
+                Duration.ofDays(1),
                 null,
                 null,
                 null,

@@ -115,6 +115,7 @@ final class SampleRequests {
                 .replace(
                         "{jwt}",
                         template.contains("{jwt}") ? manager.identities().newWorkloadJwt() : "")
+                .replace("{user}", template.contains("{user}") ? newUser(manager) : "")
                 .replace("{key2}", TestManager.newKey().toString())
                 .replace("{port}", String.valueOf(1 + RANDOM.nextInt(60_000)))
                 .replace("{csr}", template.contains("{csr}") ? certificateRequest(callerKey) : "")
@@ -125,6 +126,12 @@ final class SampleRequests {
                 .replace("{address}", nextAddress().toString())
                 .replace("{pool}", "10." + (1 + RANDOM.nextInt(254)) + "." + RANDOM.nextInt(256) + ".0/24")
                 .replace("{token}", template.contains("{token}") ? newToken(NodeRole.PEER, manager) : "");
+    }
+
+    private static String newUser(TestManager manager) {
+        String name = UUID.randomUUID().toString();
+        manager.issueToken(CreateTokenRequest.builder().owner(name).build());
+        return manager.view().user(name).orElseThrow().id();
     }
 
     private static String newToken(NodeRole role, TestManager manager) {
@@ -238,12 +245,12 @@ final class SampleRequests {
             manager.identities().configure();
         }
         if (path.contains("{user}")) {
-            String name = UUID.randomUUID().toString();
-            manager.issueToken(CreateTokenRequest.builder().owner(name).build());
-            return path.replace(
-                    "{user}", manager.view().user(name).orElseThrow().id());
+            return path.replace("{user}", newUser(manager));
         }
-        if (path.startsWith("/v1/account/nodes/")) {
+        if (path.endsWith("/expiry")) {
+            manager.identities().newAccount();
+        }
+        if (path.startsWith("/v1/account/nodes/") || path.endsWith("/expiry")) {
             return path.replace(
                     "{id}",
                     ApiAuthorizationFixture.newNode(
@@ -252,6 +259,9 @@ final class SampleRequests {
         }
         if (path.endsWith("/explain")) {
             return path + "?from=10.9.9.9&to=internet&port=icmp";
+        }
+        if (path.endsWith("/owner")) {
+            return path.replace("{id}", newDevice(manager).text());
         }
         if (path.endsWith("/approve")) {
             return path.replace(

@@ -8,6 +8,7 @@ import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.api.internal.state.JoinRule;
+import io.wgfabric.api.internal.state.ProviderAccount;
 import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.command.Command;
@@ -59,7 +60,7 @@ final class TestIdentities {
 
     /** Lets the members of the group {@code staff} own nodes. */
     void configure() {
-        var nodes = new IdentityProvider.UserNodes(new TreeSet<>(Set.of("staff")), 1_000, EXPIRY, false);
+        var nodes = new IdentityProvider.UserNodes(new TreeSet<>(Set.of("staff")), 1_000, EXPIRY, false, true);
         manager.submit(new Command.SetIdentityProvider(provider.settings(nodes)));
     }
 
@@ -117,8 +118,12 @@ final class TestIdentities {
         String id = newAccount().actor().id();
         User user = manager.view().user(id).orElseThrow();
         TestManager.JoinedNode node = join(null);
-        manager.submit(new InternalCommand.RecheckUser(
-                user.id(), Objects.requireNonNull(user.session()).revision(), null));
+        manager.submit(new InternalCommand.RecheckUsers(List.of(new InternalCommand.UserCheck(
+                user.id(),
+                Objects.requireNonNull(user.account()).signInRevision(),
+                ProviderAccount.CheckResult.REFUSED,
+                null,
+                null))));
         latest = null;
         return node;
     }

@@ -42,6 +42,7 @@ import io.wgfabric.manager.internal.otlp.ExportStatus;
 import io.wgfabric.manager.internal.relay.RelayKeyIssuer;
 import io.wgfabric.manager.internal.rest.auth.AuthFilter;
 import io.wgfabric.manager.internal.rest.auth.CredentialUseTracker;
+import io.wgfabric.manager.internal.rest.auth.OidcAuthenticator;
 import io.wgfabric.manager.internal.rest.auth.PermissiveClientTrustManager;
 import io.wgfabric.manager.internal.server.ManagerHttpServer;
 import io.wgfabric.manager.internal.server.TestCluster;
@@ -168,6 +169,7 @@ final class TestManager implements AutoCloseable {
                 context,
                 stallTimeout,
                 new RateLimiter(() -> 0, burst, AuthFilter.ANONYMOUS_PER_SECOND),
+                new RateLimiter(() -> 0, burst / 2, OidcAuthenticator.SOURCE_PER_SECOND),
                 RestService.MAX_STREAMS);
         server = frontend.serve(
                 service,

@@ -58,8 +58,9 @@ public record TrafficSourceOrDestination(
 
     /** Returns one end of a recorded connection, as it was at that time. */
     public static TrafficSourceOrDestination of(FlowRecord.Party party) {
-        NodeOwner owner =
-                party.owner() == null ? null : new NodeOwner("", party.owner(), new TreeSet<>(party.groups()), null);
+        NodeOwner owner = party.owner() == null
+                ? null
+                : new NodeOwner("", party.owner(), true, new TreeSet<>(party.groups()), null);
         NodeRole role = party.role() == null && party.node() != null ? NodeRole.PEER : party.role();
         return new TrafficSourceOrDestination(
                 party.name(),

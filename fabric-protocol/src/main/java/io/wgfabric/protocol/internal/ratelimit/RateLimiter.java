@@ -37,7 +37,12 @@ public final class RateLimiter {
     }
 
     /** Consumes one token, or returns false if the source has exceeded its rate limit. */
-    public synchronized boolean tryAcquire(String address) {
+    public boolean tryAcquire(String address) {
+        return tryAcquire(address, 1);
+    }
+
+    /** Consumes several tokens, or none. */
+    public synchronized boolean tryAcquire(String address, int tokens) {
         long now = nanoTime.getAsLong();
         Bucket bucket = buckets.computeIfAbsent(ClientIpNormalizer.normalize(address), source -> {
             Bucket created = new Bucket();
@@ -47,10 +52,10 @@ public final class RateLimiter {
         });
         bucket.tokens = Math.min(burst, bucket.tokens + (now - bucket.lastRefillNanos) * 1e-9 * perSecond);
         bucket.lastRefillNanos = now;
-        if (bucket.tokens < 1) {
+        if (bucket.tokens < tokens) {
             return false;
         }
-        bucket.tokens--;
+        bucket.tokens -= tokens;
         return true;
     }
 

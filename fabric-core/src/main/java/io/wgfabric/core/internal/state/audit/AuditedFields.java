@@ -12,6 +12,7 @@ import io.wgfabric.api.internal.state.MeshSettings;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.internal.state.OperatorId;
+import io.wgfabric.api.internal.state.ProviderAccount;
 import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.node.NodeOwner;
@@ -164,7 +165,11 @@ final class AuditedFields {
     private void addUser(User user) {
         add("name", user.name());
         add("groups", user.groups());
+        add("nameApproved", user.nameApproved());
+        add("suspension", user.suspension());
         add("removed", user.removed() != null);
+        ProviderAccount account = user.account();
+        add("account", account == null || account.hasAccess() || user.removed() != null ? null : account.state());
     }
 
     private void addMesh(MeshSettings mesh) {
@@ -200,6 +205,7 @@ final class AuditedFields {
         add("groupsClaim", provider.groupsClaim());
         provider.roles().forEach((group, role) -> add("roles." + role.text(), group));
         add("recheck", provider.recheck());
+        add("maxUnconfirmed", provider.maxUnconfirmed());
         add("ca", fingerprint(provider.ca()));
         add("authorizationParameters", provider.authorizationParameters());
         IdentityProvider.UserNodes nodes = provider.nodes();
@@ -208,6 +214,7 @@ final class AuditedFields {
             add("nodes.maxPerUser", nodes.maxPerUser());
             add("nodes.expiry", nodes.expiry());
             add("nodes.trustNames", nodes.trustNames());
+            add("nodes.deviceFlow", nodes.deviceFlow());
         }
     }
 

@@ -1,10 +1,18 @@
 package io.wgfabric.core.internal.state.model;
 
+import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.api.internal.state.JoinRule.StoredJoinRule;
+import io.wgfabric.api.internal.state.Operator;
+import io.wgfabric.api.internal.state.ProviderAccount;
 import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.node.TagGrant;
+import io.wgfabric.api.security.OperatorRole;
+import io.wgfabric.api.security.Provenance;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -34,6 +42,58 @@ public record AccessTable(
 
     public @Nullable User findUser(String idOrName) {
         return users.get(userNames.getOrDefault(idOrName, idOrName));
+    }
+
+    /** Returns whether a credential is an admin's and cannot end without an admin's action. */
+    public boolean isPermanentAdmin(Operator operator) {
+        Stream<String> creators =
+                Stream.ofNullable(operator.provenance()).flatMap(provenance -> provenance.users().stream());
+        return operator.role() == OperatorRole.ADMIN
+                && operator.expires() == null
+                && Stream.concat(creators, Stream.ofNullable(operator.owner()))
+                        .flatMap(id -> Stream.ofNullable(users.get(id)))
+                        .allMatch(user -> user.isLocal() && user.suspension() == null);
+    }
+
+    /** Returns why a credential does not work, or null if the users on whom it depends have access. */
+    public @Nullable Message credentialProblem(Operator operator, @Nullable IdentityProvider provider) {
+        User owner = operator.owner() == null ? null : users.get(operator.owner());
+        Message problem = owner == null ? null : owner.accountProblem(provider);
+        if (problem == null && operator.provenance() != null) {
+            problem = creatorProblem(operator.provenance(), operator.role(), provider);
+        }
+        return problem == null
+                ? null
+                : MessageCode.CREATOR_HAS_NO_ACCESS.with("operator credential " + operator.name(), problem);
+    }
+
+    /**
+     * Returns why a secret that users have created does not work, or null if it does. Each of them may have kept a copy, so
+     * it must not grant what they have lost.
+     *
+     * @param role the role that the secret stands for
+     */
+    public @Nullable Message creatorProblem(
+            Provenance provenance, OperatorRole role, @Nullable IdentityProvider provider) {
+        for (String id : provenance.users()) {
+            User user = users.get(id);
+            Message problem = user == null ? null : user.accountProblem(provider);
+            if (problem != null) {
+                return problem;
+            }
+            if (user == null || !id.equals(provenance.signedInUser())) {
+                continue;
+            }
+            if (!user.hasRole(provider, role)) {
+                return MessageCode.USER_LACKS_ROLE.with(user.name(), role.text());
+            }
+            // An admin could use the time without confirmation to make the access permanent.
+            if (role == OperatorRole.ADMIN
+                    && Objects.requireNonNull(user.account()).state() != ProviderAccount.State.CONFIRMED) {
+                return MessageCode.ADMIN_NOT_CONFIRMED.with(user.name());
+            }
+        }
+        return null;
     }
 
     /** Returns the table with the user added, replacing any user with the same ID. */

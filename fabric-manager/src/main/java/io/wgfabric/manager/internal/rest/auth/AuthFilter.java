@@ -3,6 +3,7 @@ package io.wgfabric.manager.internal.rest.auth;
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.rateLimited;
 
 import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.UnavailableException;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.RemovedNode;
@@ -11,7 +12,6 @@ import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.internal.command.Fabric;
 import io.wgfabric.core.internal.crypto.OperatorCredential;
 import io.wgfabric.core.internal.manager.RejectedRequestAuditor;
-import io.wgfabric.manager.internal.rest.auth.WebUiSessionStore.SessionOwner;
 import io.wgfabric.manager.internal.rest.routing.AccessRequirement;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
@@ -29,7 +29,6 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,7 +59,7 @@ public final class AuthFilter {
 
     private static final double OPERATOR_WRITES_PER_SECOND = 0.5;
 
-    /** The maximum burst of sign-ins and changes per user without a role. Each is an entry in the audit log. */
+    /** The maximum burst of changes per user without a role. Each is an entry in the audit log. */
     private static final int ACCOUNT_WRITE_BURST = 60;
 
     private static final double ACCOUNT_WRITES_PER_SECOND = 1 / 60.0;
@@ -119,23 +118,22 @@ public final class AuthFilter {
      * @param session the session cookie, used only if there is no {@code Authorization} header
      * @param skipRateLimit whether {@link #rateLimitAnonymous} does not apply or is called later
      */
-    public CompletableFuture<ApiCallerIdentity> authenticate(
+    public ApiCallerIdentity authenticate(
             X509Certificate @Nullable [] chain,
             @Nullable String authorization,
             @Nullable String session,
             String remote,
             boolean skipRateLimit) {
-        return resolveCaller(chain, authorization, session, truncate(remote)).thenApply(caller -> {
-            if (caller instanceof ApiCallerIdentity.Member member) {
-                rateLimitNode(member.node());
-            } else if (caller instanceof ApiCallerIdentity.ExpiredNode expired
-                    && !expired.node().isManager()) {
-                rateLimitNode(expired.node());
-            } else if (!skipRateLimit) {
-                rateLimitAnonymous(caller);
-            }
-            return caller;
-        });
+        ApiCallerIdentity caller = resolveCaller(chain, authorization, session, truncate(remote));
+        if (caller instanceof ApiCallerIdentity.Member member) {
+            rateLimitNode(member.node());
+        } else if (caller instanceof ApiCallerIdentity.ExpiredNode expired
+                && !expired.node().isManager()) {
+            rateLimitNode(expired.node());
+        } else if (!skipRateLimit) {
+            rateLimitAnonymous(caller);
+        }
+        return caller;
     }
 
     private void rateLimitNode(Node node) {
@@ -156,60 +154,51 @@ public final class AuthFilter {
         }
     }
 
-    /** Returns the ID of the node or user whose credentials these are, if that is known without waiting. */
+    /** Returns the ID of the node or user whose credentials these are. */
     public Optional<String> callerId(
             X509Certificate @Nullable [] chain,
             @Nullable String authorization,
             @Nullable String session,
             String remote) {
-        return resolveCaller(chain, authorization, session, truncate(remote))
-                .thenApply(caller -> Optional.ofNullable(caller.id()))
-                .exceptionally(failure -> Optional.empty())
-                .getNow(Optional.empty());
+        try {
+            return Optional.ofNullable(resolveCaller(chain, authorization, session, truncate(remote))
+                    .id());
+        } catch (ProblemDetailsException | UnavailableException e) {
+            return Optional.empty();
+        }
     }
 
-    private CompletableFuture<ApiCallerIdentity> resolveCaller(
+    private ApiCallerIdentity resolveCaller(
             X509Certificate @Nullable [] chain,
             @Nullable String authorization,
             @Nullable String session,
             String remoteAddress) {
-        if (authorization != null
-                && authorization.startsWith(BEARER_PREFIX)
-                && OidcAuthenticator.isUserToken(authorization.substring(BEARER_PREFIX.length()))) {
-            return oidc.authenticate(
-                    authorization.substring(BEARER_PREFIX.length()),
-                    remoteAddress,
-                    () -> rateLimitAnonymous(new ApiCallerIdentity.Anonymous(remoteAddress, null)));
-        }
+
         return authorization == null && session != null
                 ? resolveSession(session, remoteAddress)
-                : CompletableFuture.completedFuture(resolveCredential(chain, authorization, remoteAddress));
+                : resolveCredential(chain, authorization, remoteAddress);
     }
 
-    private CompletableFuture<ApiCallerIdentity> resolveSession(String session, String remoteAddress) {
-        SessionOwner owner = sessions.find(session).orElse(null);
-        if (owner == null) {
-            return CompletableFuture.completedFuture(
-                    new ApiCallerIdentity.Anonymous(remoteAddress, "session has expired; sign in again"));
+    private ApiCallerIdentity resolveSession(String session, String remoteAddress) {
+        ApiCallerIdentity caller = sessions.find(session)
+                .map(owner -> owner.toCaller(remoteAddress))
+                .orElseGet(() -> new ApiCallerIdentity.Anonymous(remoteAddress, "session has expired; sign in again"));
+        if (caller instanceof ApiCallerIdentity.Anonymous) {
+            sessions.close(session);
         }
-        return owner.toCaller(remoteAddress).thenApply(caller -> {
-            if (caller instanceof ApiCallerIdentity.Anonymous) {
-                sessions.close(session);
-            }
-            return caller;
-        });
+        return caller;
     }
 
     private ApiCallerIdentity resolveCredential(
             X509Certificate @Nullable [] chain, @Nullable String authorization, String remoteAddress) {
-        if (authorization != null && authorization.startsWith(BEARER_PREFIX + NodeSignInBroker.ACCOUNT.prefix())) {
-            return oidc.authenticateAccount(authorization.substring(BEARER_PREFIX.length()), remoteAddress);
+        if (authorization != null && authorization.startsWith(BEARER_PREFIX + OidcAuthenticator.SESSION.prefix())) {
+            return oidc.authenticate(authorization.substring(BEARER_PREFIX.length()), remoteAddress);
         }
         FabricStateView view = fabric.view();
         if (authorization != null && authorization.startsWith(BEARER_PREFIX)) {
             return OperatorCredential.parse(authorization.substring(BEARER_PREFIX.length()))
                     .flatMap(credential -> view.operator(credential.id()).filter(credential::authenticates))
-                    .map(operator -> ApiCallerIdentity.of(operator, remoteAddress, clock.instant()))
+                    .map(operator -> ApiCallerIdentity.of(operator, view, remoteAddress, clock.instant()))
                     .orElse(new ApiCallerIdentity.Anonymous(
                             remoteAddress, "operator credential is unknown, or it was revoked"));
         }
@@ -285,12 +274,21 @@ public final class AuthFilter {
     /** Rejects a write request if its API credential has exceeded the rate limit; admins are exempt. */
     public void rateLimitWrite(ApiCallerIdentity caller) {
         if (caller instanceof ApiCallerIdentity.AccountUser user && !accountLimiter.tryAcquire(user.id())) {
-            throw rateLimited("too many sign-ins and changes by this user; retry in a few minutes");
+            throw rateLimited("too many changes by this user; retry in a few minutes");
         }
         if (caller instanceof ApiCallerIdentity.ApiUser user
                 && user.role() != OperatorRole.ADMIN
                 && !operatorLimiter.tryAcquire(user.id())) {
             throw rateLimited("too many changes by this operator; retry later or use an admin credential");
+        }
+    }
+
+    /** Limits the requests that add an audit entry although they need no write permission; admins and managers are exempt. */
+    public void rateLimitAudited(ApiCallerIdentity caller) {
+        if (caller instanceof ApiCallerIdentity.ApiUser user
+                && user.role() != OperatorRole.ADMIN
+                && !accountLimiter.tryAcquire(user.id())) {
+            throw rateLimited("too many sign-ins or backups with this credential; retry in a few minutes");
         }
     }
 

@@ -74,25 +74,16 @@ public final class IdentityProviderResource {
                 exchange.noStore(), oidc.startDeviceSignIn(exchange.caller().remoteAddress()), 200, body -> body);
     }
 
-    /** Every request counts against the anonymous rate limit, except a successful refresh. */
     public void issueToken(RestExchange exchange) {
         ApiCallerIdentity caller = exchange.caller();
-        CompletableFuture<UserTokenResponse> response = CompletableFuture.completedFuture(exchange)
-                .thenCompose(this::requestToken)
-                .exceptionallyCompose(failure -> {
-                    auth.rateLimitAnonymous(caller);
-                    auth.recordRejection(caller, "POST /v1/sign-in/token");
-                    return CompletableFuture.failedFuture(failure);
+        CompletableFuture<UserTokenResponse> response = CompletableFuture.completedFuture(
+                        exchange.parseBody(UserTokenRequest.class))
+                .thenCompose(request -> oidc.pollDeviceSignIn(request.grant(), caller.remoteAddress()))
+                .whenComplete((issued, failure) -> {
+                    if (failure != null) {
+                        auth.recordRejection(caller, "POST /v1/sign-in/token");
+                    }
                 });
         support.respondInline(exchange.noStore(), response, 200, body -> body);
-    }
-
-    private CompletableFuture<UserTokenResponse> requestToken(RestExchange exchange) {
-        String grant = exchange.parseBody(UserTokenRequest.class).grant();
-        if (!grant.startsWith(TerminalSignInBroker.DEVICE_CODE.prefix())) {
-            return oidc.refresh(grant);
-        }
-        auth.rateLimitAnonymous(exchange.caller());
-        return oidc.pollDeviceSignIn(grant, exchange.caller().remoteAddress());
     }
 }

@@ -51,7 +51,7 @@ import org.jspecify.annotations.Nullable;
  * names, or renews the node, which any manager can then see. No method blocks. Thread-safe.
  */
 public final class NodeSignInBroker {
-    static final SealedTokenType<AccountSession> ACCOUNT = new SealedTokenType<>("wgfaccount.", AccountSession.class);
+
     private static final SealedTokenType<Request> LINK = new SealedTokenType<>("wgfnode.", Request.class);
     private static final SealedTokenType<Poll> POLL = new SealedTokenType<>("wgfpoll.", Poll.class);
     private static final Duration LIFETIME = Duration.ofMinutes(15);
@@ -60,8 +60,6 @@ public final class NodeSignInBroker {
     private static final long POLL_SECONDS = 3;
 
     private static final SecureRandom RANDOM = new SecureRandom();
-
-    record AccountSession(Actor.User user, Instant expires) {}
 
     /** @param previous when the node that is to be renewed would have expired; null for a new node */
     record Request(
@@ -75,19 +73,16 @@ public final class NodeSignInBroker {
         }
     }
 
-    record Poll(Request request, TerminalSignInBroker.@Nullable DeviceGrant device) {}
+    record Poll(Request request, @Nullable DeviceGrant device) {}
 
     private final FabricStateReplica fabric;
     private final OidcAuthenticator oidc;
     private final EnrollmentService enrollment;
-    private final AuthFilter auth;
 
-    public NodeSignInBroker(
-            FabricStateReplica fabric, OidcAuthenticator oidc, EnrollmentService enrollment, AuthFilter auth) {
+    public NodeSignInBroker(FabricStateReplica fabric, OidcAuthenticator oidc, EnrollmentService enrollment) {
         this.fabric = fabric;
         this.oidc = oidc;
         this.enrollment = enrollment;
-        this.auth = auth;
     }
 
     /** @param page the URL of this manager's web UI */
@@ -106,13 +101,23 @@ public final class NodeSignInBroker {
                 previous,
                 fabric.time().plus(LIFETIME).truncatedTo(ChronoUnit.SECONDS));
         String link = page + "#approve=" + seal(LINK, request);
+        var linkOnly = new NodeSignIn(
+                link,
+                request.confirmationCode(),
+                null,
+                null,
+                seal(POLL, new Poll(request, null)),
+                POLL_SECONDS,
+                LIFETIME.toSeconds());
+        if (!nodeSettings().deviceFlow()) {
+            return CompletableFuture.completedFuture(linkOnly);
+        }
         return oidc.signInStep(source, party -> {
             OpenIdClient client = party.client();
             String verifier = new CodeVerifier().getValue();
             try {
                 DeviceSignIn device = client.authorizeDevice(verifier);
-                String secret = seal(
-                        POLL, new Poll(request, new TerminalSignInBroker.DeviceGrant(device.deviceCode(), verifier)));
+                String secret = seal(POLL, new Poll(request, new DeviceGrant(device.deviceCode(), verifier)));
                 return new NodeSignIn(
                         link,
                         request.confirmationCode(),
@@ -123,14 +128,7 @@ public final class NodeSignInBroker {
                         device.lifetimeSeconds());
             } catch (IOException e) {
                 // The provider does not offer device codes to this client, which leaves the link.
-                return new NodeSignIn(
-                        link,
-                        request.confirmationCode(),
-                        null,
-                        null,
-                        seal(POLL, new Poll(request, null)),
-                        POLL_SECONDS,
-                        LIFETIME.toSeconds());
+                return linkOnly;
             }
         });
     }
@@ -139,11 +137,11 @@ public final class NodeSignInBroker {
     public CompletableFuture<NodeSignInResult> poll(String secret, String source) {
         Poll poll = open(POLL, secret, Poll::request);
         NodeSignInResult result = result(poll.request());
-        TerminalSignInBroker.DeviceGrant device = poll.device();
-        if (result.owner() != null || device == null) {
+        DeviceGrant device = poll.device();
+        if (result.owner() != null || device == null || !nodeSettings().deviceFlow()) {
             return CompletableFuture.completedFuture(result);
         }
-        return oidc.signInStep(source, party -> {
+        return oidc.pollStep(source, device, result, party -> {
             Tokens tokens;
             try {
                 tokens = party.client().pollDevice(device.deviceCode(), device.verifier());
@@ -154,9 +152,12 @@ public final class NodeSignInBroker {
                 }
                 throw e;
             }
-            approve(Actor.user(signIn(party, tokens, null, source), source), poll.request())
-                    .toCompletableFuture()
-                    .join();
+            UserSessions.Session session =
+                    oidc.sessions().open(party, tokens, null, UserSessions.Scope.OWN_NODES, source);
+            if (!(oidc.sessions().resolve(session, source) instanceof ApiCallerIdentity.AccountUser user)) {
+                throw new SignInRejectedException("the user has lost access during the sign-in");
+            }
+            approve(user.actor(), poll.request()).toCompletableFuture().join();
             return result(poll.request());
         });
     }
@@ -170,8 +171,7 @@ public final class NodeSignInBroker {
                             && owner.expires().isAfter(Objects.requireNonNull(request.previous())))
                     .map(owner -> new NodeSignInResult(owner.name(), null, owner.expires(), false));
         } else {
-            Instant expires = fabric.time()
-                    .plus(Objects.requireNonNull(requireProvider().nodes()).expiry());
+            Instant expires = fabric.time().plus(nodeSettings().expiry());
             approved = fabric.view()
                     .token(request.token())
                     .map(token -> new NodeSignInResult(
@@ -189,29 +189,15 @@ public final class NodeSignInBroker {
             OpenIdClient.SignInAttempt attempt, SignInRequest response, String source) {
         requireProvider();
         return oidc.signInStep(source, party -> {
-            Actor.User user = signIn(party, party.client().redeem(attempt, response), attempt.nonce(), source);
-            var session = new AccountSession(user, fabric.time().plus(LIFETIME));
-            return new AccountCredential(seal(ACCOUNT, session), session.expires());
+            UserSessions.Session session = oidc.sessions()
+                    .open(
+                            party,
+                            party.client().redeem(attempt, response),
+                            attempt.nonce(),
+                            UserSessions.Scope.OWN_NODES,
+                            source);
+            return new AccountCredential(seal(OidcAuthenticator.SESSION, session), session.expires());
         });
-    }
-
-    /** Stores the user with the refresh token, which only the Raft leader uses from now on. Blocks. */
-    private Actor.User signIn(RelyingParty party, Tokens tokens, @Nullable String nonce, String source)
-            throws IOException {
-        VerifiedUser verified = party.verifySignIn(tokens, nonce);
-        String refreshToken = tokens.refreshToken();
-        if (refreshToken == null) {
-            throw new SignInRejectedException(
-                    "the account could not be rechecked later, because " + RelyingParty.NO_REFRESH_TOKEN);
-        }
-        var user = new Actor.User(party.provider().issuer(), verified.subject(), verified.name(), null);
-        auth.rateLimitWrite(new ApiCallerIdentity.AccountUser(user, source));
-        var command = new InternalCommand.SignInUser(
-                user.id(),
-                verified.storableGroups(party.provider()),
-                oidc.store().sealRefreshToken(user.id(), refreshToken));
-        submit(Actor.user(user, source), command).toCompletableFuture().join();
-        return user;
     }
 
     /** Describes the node behind a link. For a renewal, it shows the node's real name, and only to its owner. */
@@ -251,6 +237,10 @@ public final class NodeSignInBroker {
     private CompletionStage<Void> submit(Actor user, Command command) {
         return fabric.submit(user, new RequestId("account:" + UUID.randomUUID()), command)
                 .thenAccept(CommandOutcome::orThrow);
+    }
+
+    private IdentityProvider.UserNodes nodeSettings() {
+        return Objects.requireNonNull(requireProvider().nodes());
     }
 
     private IdentityProvider requireProvider() {

@@ -2,12 +2,11 @@ package io.wgfabric.manager.internal.rest.auth;
 
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.rateLimited;
 
+import com.nimbusds.oauth2.sdk.pkce.CodeVerifier;
 import io.wgfabric.api.ApiProblemType;
-import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.internal.state.IdentityProvider;
-import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.manager.IdentityProviderStore;
-import io.wgfabric.manager.internal.oidc.IdTokenVerifier;
+import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.manager.internal.oidc.OpenIdClient;
 import io.wgfabric.manager.internal.oidc.SignInRejectedException;
 import io.wgfabric.manager.internal.rest.auth.WebUiSessionStore.SessionOwner;
@@ -18,14 +17,16 @@ import io.wgfabric.manager.internal.rest.messages.SignInMessages.UserTokenRespon
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetails;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
+import io.wgfabric.manager.internal.storage.OperatorCredentialFile;
 import io.wgfabric.protocol.internal.ratelimit.PerIpQuota;
+import io.wgfabric.protocol.internal.ratelimit.RateLimiter;
 import java.io.IOException;
 import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
@@ -36,14 +37,28 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Authenticates users with the cluster's OpenID Connect provider. Its claims are trusted for at most
- * {@link IdentityProvider#recheck}, and groups are mapped to roles on every request.
+ * Signs users in with the cluster's OpenID Connect provider, and authenticates their sessions. The managers run the device
+ * authorization flow (RFC 8628) on behalf of the CLI, which therefore needs neither the client secret nor a connection to the provider.
  *
- * <p>No method blocks. Valid tokens and sessions are checked on the calling thread. Sign-in attempts, which anyone can
- * make, and session refreshes wait for the provider on separate threads. Thread-safe.
+ * <p>No method blocks. Anyone can attempt a sign-in, so the requests to the provider have threads of their own, and each source
+ * address has a share of them. Thread-safe.
  */
 public final class OidcAuthenticator implements AutoCloseable {
-    private static final int REFRESH_THREADS = 4;
+    static final SealedTokenType<UserSessions.Session> SESSION =
+            new SealedTokenType<>(OperatorCredentialFile.SESSION_PREFIX, UserSessions.Session.class);
+    private static final SealedTokenType<DeviceGrant> DEVICE_CODE =
+            new SealedTokenType<>("wgfdevice.", DeviceGrant.class);
+
+    /** The maximum burst of sign-ins, and again of polls, that one source address can send to the provider. */
+    public static final int SOURCE_BURST = 30;
+
+    public static final double SOURCE_PER_SECOND = 2;
+
+    /** The maximum burst of polls for one device code. The rate is the default of RFC 8628 section 3.2. */
+    private static final int POLL_BURST = 4;
+
+    private static final double POLLS_PER_SECOND = 1 / 5.0;
+
     private static final int MAX_SIGN_INS = 64;
     private static final int MAX_SIGN_INS_PER_SOURCE = 4;
 
@@ -55,7 +70,13 @@ public final class OidcAuthenticator implements AutoCloseable {
 
     private final IdentityProviderStore store;
     private final InstantSource clock;
-    private final TerminalSignInBroker terminals;
+    private final UserSessions sessions;
+    private final RateLimiter sourceLimiter;
+
+    /** Separate, so that waiting nodes leave room for the browsers at the same address. */
+    private final RateLimiter sourcePollLimiter = new RateLimiter(System::nanoTime, SOURCE_BURST, SOURCE_PER_SECOND);
+
+    private final RateLimiter pollLimiter = new RateLimiter(System::nanoTime, POLL_BURST, POLLS_PER_SECOND);
     private final AtomicReference<@Nullable RelyingParty> current = new AtomicReference<>();
 
     /** Limits anonymous callers, by source address. */
@@ -67,13 +88,16 @@ public final class OidcAuthenticator implements AutoCloseable {
     /** Bounded by the quotas. */
     private final ExecutorService signInExecutor = Executors.newCachedThreadPool(THREADS);
 
-    /** Queues at most one task per session. */
-    private final ExecutorService refreshExecutor = Executors.newFixedThreadPool(REFRESH_THREADS, THREADS);
-
-    public OidcAuthenticator(IdentityProviderStore store, InstantSource clock) {
+    public OidcAuthenticator(
+            FabricStateReplica fabric, IdentityProviderStore store, RateLimiter sourceLimiter, InstantSource clock) {
+        this.sourceLimiter = sourceLimiter;
         this.store = store;
         this.clock = clock;
-        terminals = new TerminalSignInBroker(store::sessionCipher, clock);
+        sessions = new UserSessions(fabric, store);
+    }
+
+    UserSessions sessions() {
+        return sessions;
     }
 
     public IdentityProviderStore store() {
@@ -96,65 +120,31 @@ public final class OidcAuthenticator implements AutoCloseable {
 
     /** Runs a blocking step of a sign-in, which counts against the quota of its source address. */
     <T> CompletableFuture<T> signInStep(String remoteAddress, Step<RelyingParty, T> step) {
-        return orProblem(offload(signInQuota, remoteAddress, step));
+        return sourceLimiter.tryAcquire(remoteAddress)
+                ? orProblem(offload(signInQuota, remoteAddress, step))
+                : CompletableFuture.failedFuture(
+                        rateLimited("too many sign-in attempts from your address; retry later"));
+    }
+
+    /** Runs a step that polls for a device code. A poll that comes too early gets {@code pending}, and the provider is not asked. */
+    <T> CompletableFuture<T> pollStep(String remoteAddress, DeviceGrant grant, T pending, Step<RelyingParty, T> step) {
+        return pollLimiter.tryAcquire(grant.verifier()) && sourcePollLimiter.tryAcquire(remoteAddress)
+                ? orProblem(offload(signInQuota, remoteAddress, step))
+                : CompletableFuture.completedFuture(pending);
     }
 
     private RelyingParty newParty(IdentityProvider provider) {
-        return new RelyingParty(
-                provider, new ProviderKeyCache(provider, () -> store.clientSecret(provider), clock), clock);
+        return new RelyingParty(provider, new ProviderKeyCache(provider, () -> store.clientSecret(provider), clock));
     }
 
-    /** Returns whether a bearer token is a CLI user's credential, or a JWT, which starts with Base64-encoded JSON. */
-    static boolean isUserToken(String token) {
-        return token.startsWith(TerminalSignInBroker.CREDENTIAL.prefix()) || token.startsWith("ey");
-    }
-
-    /**
-     * Authenticates a caller that presents a CLI user's credential or an ID token.
-     *
-     * @param rateLimit runs, and may throw, before a token that no known key has signed waits for new keys
-     */
-    CompletableFuture<ApiCallerIdentity> authenticate(String token, String remoteAddress, Runnable rateLimit) {
-        return orAnonymous(remoteAddress, party -> {
-            IdentityProvider provider = party.provider();
-            if (token.startsWith(TerminalSignInBroker.CREDENTIAL.prefix())) {
-                return CompletableFuture.completedFuture(
-                        terminals.open(TerminalSignInBroker.CREDENTIAL, provider, token));
-            }
-            CompletableFuture<IdTokenVerifier> verifier = party.keys().verifierFor(token);
-            if (!verifier.isDone() && !isKnown(party, token)) {
-                rateLimit.run();
-            }
-            return verifier.thenApply(unchecked(keys -> VerifiedUser.of(keys.verify(token, null), provider)));
-        });
-    }
-
-    /** Authenticates a user who has signed in to manage their own nodes. */
-    ApiCallerIdentity authenticateAccount(String token, String remoteAddress) {
+    /** Authenticates a caller that presents a {@link #SESSION}. */
+    ApiCallerIdentity authenticate(String token, String remoteAddress) {
         return store.provider()
-                .flatMap(provider -> NodeSignInBroker.ACCOUNT.open(store.sessionCipher(), provider, token))
-                .filter(session -> clock.instant().isBefore(session.expires()))
-                .map(session -> unlessRemoved(new ApiCallerIdentity.AccountUser(session.user(), remoteAddress)))
-                .orElse(new ApiCallerIdentity.Anonymous(remoteAddress, "session has expired; sign in again"));
-    }
-
-    private ApiCallerIdentity unlessRemoved(ApiCallerIdentity caller) {
-        return store.user(caller.actor().id())
-                .filter(user -> user.removed() != null)
-                .<ApiCallerIdentity>map(user -> new ApiCallerIdentity.Anonymous(
-                        caller.remoteAddress(), String.valueOf(user.accessProblem(null))))
-                .orElse(caller);
-    }
-
-    private boolean isKnown(RelyingParty party, String idToken) {
-        ProviderKeyCache.Entry entry = party.keys().latest().orElse(null);
-        try {
-            return entry != null
-                    && !VerifiedUser.of(entry.verifier().verify(idToken, null), party.provider())
-                            .isExpired(party.provider(), clock.instant());
-        } catch (SignInRejectedException e) {
-            return false;
-        }
+                .flatMap(provider -> SESSION.open(store.sessionCipher(), provider, token))
+                .map(session -> sessions.resolve(session, remoteAddress))
+                .orElseGet(() -> UserSessions.ended(
+                        remoteAddress,
+                        "this sign-in is invalid, or the cluster's identity provider or keys have changed"));
     }
 
     public CompletableFuture<URI> authorizationUri(OpenIdClient.SignInAttempt attempt) {
@@ -168,30 +158,54 @@ public final class OidcAuthenticator implements AutoCloseable {
         return signInStep(remoteAddress, party -> {
             OpenIdClient.Tokens tokens = party.client().redeem(attempt, response);
             return new OidcSessionOwner(
-                    party.provider(), party.verifySignIn(tokens, attempt.nonce()), tokens.refreshToken());
+                    sessions.open(party, tokens, attempt.nonce(), UserSessions.Scope.ROLE, remoteAddress),
+                    party.provider());
         });
     }
 
     /** Starts a CLI sign-in. */
     public CompletableFuture<DeviceSignIn> startDeviceSignIn(String remoteAddress) {
-        return signInStep(remoteAddress, terminals::start);
-    }
-
-    /** Asks the provider once whether the user has confirmed a CLI sign-in. */
-    public CompletableFuture<UserTokenResponse> pollDeviceSignIn(String deviceCode, String remoteAddress) {
-        return signInStep(remoteAddress, party -> terminals.poll(party, deviceCode));
-    }
-
-    /** Renews a CLI user's credential. */
-    public CompletableFuture<UserTokenResponse> refresh(String refreshToken) {
-        return orProblem(party -> {
-            var grant = terminals.open(TerminalSignInBroker.REFRESH_TOKEN, party.provider(), refreshToken);
-            // The quota would mistake a subject with colons for an IPv6 address.
-            String user = Bytes.sha256(grant.user().subject().getBytes(StandardCharsets.UTF_8))
-                    .hex();
-            return offload(userQuota, user, same -> terminals.refresh(same, grant))
-                    .apply(party);
+        return signInStep(remoteAddress, party -> {
+            String verifier = new CodeVerifier().getValue();
+            DeviceSignIn signIn = party.client().authorizeDevice(verifier);
+            return signIn.withDeviceCode(DEVICE_CODE.seal(
+                    store.sessionCipher(), party.provider(), new DeviceGrant(signIn.deviceCode(), verifier)));
         });
+    }
+
+    /** Asks the provider at most once whether the user has confirmed a CLI sign-in. */
+    public CompletableFuture<UserTokenResponse> pollDeviceSignIn(String deviceCode, String remoteAddress) {
+        DeviceGrant grant = store.provider()
+                .flatMap(provider -> DEVICE_CODE.open(store.sessionCipher(), provider, deviceCode))
+                .orElseThrow(() -> new ProblemDetailsException(
+                        401,
+                        ApiProblemType.UNAUTHENTICATED,
+                        "this sign-in is invalid, or the cluster's identity provider or keys have changed"));
+        return pollStep(
+                remoteAddress,
+                grant,
+                UserTokenResponse.retry(UserTokenResponse.PENDING),
+                party -> pollProvider(party, grant, remoteAddress));
+    }
+
+    private UserTokenResponse pollProvider(RelyingParty party, DeviceGrant grant, String remoteAddress)
+            throws IOException {
+        OpenIdClient.Tokens tokens;
+        try {
+            tokens = party.client().pollDevice(grant.deviceCode(), grant.verifier());
+        } catch (SignInRejectedException e) {
+            if (e.code().equals(UserTokenResponse.PENDING) || e.code().equals(UserTokenResponse.SLOW_DOWN)) {
+                return UserTokenResponse.retry(e.code());
+            }
+            throw e;
+        } catch (IOException e) {
+            return UserTokenResponse.retry(String.valueOf(e.getMessage()));
+        }
+        UserSessions.Session session = sessions.open(party, tokens, null, UserSessions.Scope.ROLE, remoteAddress);
+        return new UserTokenResponse(
+                SESSION.seal(store.sessionCipher(), party.provider(), session),
+                WebUiSessionStore.MAX_LIFETIME.toSeconds(),
+                null);
     }
 
     /** Tests the provider from this manager, bypassing the cache. */
@@ -228,21 +242,6 @@ public final class OidcAuthenticator implements AutoCloseable {
         };
     }
 
-    private CompletableFuture<ApiCallerIdentity> orAnonymous(
-            String remoteAddress, Step<RelyingParty, CompletableFuture<VerifiedUser>> verify) {
-        CompletableFuture<Actor.User> authorized = withProvider(party ->
-                verify.apply(party).thenApply(unchecked(user -> user.authorize(party.provider(), clock.instant()))));
-        return authorized.handle((user, failure) -> {
-            if (failure == null) {
-                return unlessRemoved(new ApiCallerIdentity.OidcUser(user, remoteAddress));
-            }
-            if (ProblemDetails.unwrap(failure) instanceof SignInRejectedException rejection) {
-                return new ApiCallerIdentity.Anonymous(remoteAddress, rejection.getMessage());
-            }
-            throw toProblem(failure);
-        });
-    }
-
     private <T> CompletableFuture<T> orProblem(Step<RelyingParty, CompletableFuture<T>> action) {
         return withProvider(action).exceptionally(failure -> {
             throw toProblem(failure);
@@ -276,64 +275,32 @@ public final class OidcAuthenticator implements AutoCloseable {
         };
     }
 
-    /** An OIDC user with a web UI session. The refresh token is held only in this manager's memory. */
+    /** A user with a web UI session. */
     private final class OidcSessionOwner implements SessionOwner {
-        private final String id;
+        private final UserSessions.Session session;
         private final String binding;
-        private final VerifiedUser original;
-        private volatile @Nullable String refreshToken;
 
-        /** The latest verification, or the refresh that is in progress. Guarded by {@code this}. */
-        private CompletableFuture<VerifiedUser> latest;
-
-        OidcSessionOwner(IdentityProvider provider, VerifiedUser user, @Nullable String refreshToken)
-                throws SignInRejectedException {
-            id = user.authorize(provider, clock.instant()).id();
-            binding = VerifiedUser.binding(provider);
-            original = user;
-            latest = CompletableFuture.completedFuture(user);
-            this.refreshToken = refreshToken;
+        OidcSessionOwner(UserSessions.Session session, IdentityProvider provider) {
+            this.session = session;
+            binding = SealedTokenType.binding(provider);
         }
 
         @Override
         public String id() {
-            return id;
+            return session.user();
         }
 
         @Override
-        public CompletableFuture<ApiCallerIdentity> toCaller(String remoteAddress) {
-            return orAnonymous(remoteAddress, this::currentUser);
-        }
-
-        /** Concurrent requests share one refresh, because the provider may accept each refresh token only once. */
-        private synchronized CompletableFuture<VerifiedUser> currentUser(RelyingParty party)
-                throws SignInRejectedException {
-            if (!VerifiedUser.binding(party.provider()).equals(binding)) {
-                throw new SignInRejectedException("the cluster's identity provider has changed; sign in again");
-            }
-            if (latest.isDone()
-                    && (latest.isCompletedExceptionally()
-                            || latest.join().isExpired(party.provider(), clock.instant()))) {
-                latest = CompletableFuture.completedFuture(party)
-                        .thenApplyAsync(unchecked(this::refreshUser), refreshExecutor);
-            }
-            return latest;
-        }
-
-        private VerifiedUser refreshUser(RelyingParty party) throws IOException {
-            String token = refreshToken;
-            if (token == null) {
-                throw new SignInRejectedException("session has expired because " + RelyingParty.NO_REFRESH_TOKEN);
-            }
-            OpenIdClient.Tokens tokens = party.client().refresh(token);
-            refreshToken = tokens.refreshToken();
-            return party.verifyRefresh(tokens, original.subject(), original.name());
+        public ApiCallerIdentity toCaller(String remoteAddress) {
+            return store.provider().map(SealedTokenType::binding).equals(Optional.of(binding))
+                    ? sessions.resolve(session, remoteAddress)
+                    : new ApiCallerIdentity.Anonymous(
+                            remoteAddress, "the cluster's identity provider has changed; sign in again");
         }
     }
 
     @Override
     public void close() {
         signInExecutor.shutdownNow();
-        refreshExecutor.shutdownNow();
     }
 }

@@ -24,11 +24,6 @@ final class ProviderKeyCache {
                 clock);
     }
 
-    /** Returns the last entry that was fetched, however old it is. */
-    Optional<Entry> latest() {
-        return cache.latest();
-    }
-
     /** Returns the provider's client, or fails with an {@link IOException}. */
     CompletableFuture<OpenIdClient> client() {
         return cache.get(entry -> true).thenApply(Entry::client);

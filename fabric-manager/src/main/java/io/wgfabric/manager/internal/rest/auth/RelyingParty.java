@@ -6,9 +6,8 @@ import io.wgfabric.manager.internal.oidc.OpenIdClient.Tokens;
 import io.wgfabric.manager.internal.oidc.ProviderClaims;
 import io.wgfabric.manager.internal.oidc.SignInRejectedException;
 import java.io.IOException;
-import java.time.Instant;
-import java.time.InstantSource;
 import java.util.Optional;
+import java.util.SortedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
@@ -20,13 +19,12 @@ final class RelyingParty {
 
     private final IdentityProvider provider;
     private final ProviderKeyCache keys;
-    private final InstantSource clock;
+
     private volatile boolean lacksRefreshTokens;
 
-    RelyingParty(IdentityProvider provider, ProviderKeyCache keys, InstantSource clock) {
+    RelyingParty(IdentityProvider provider, ProviderKeyCache keys) {
         this.provider = provider;
         this.keys = keys;
-        this.clock = clock;
     }
 
     IdentityProvider provider() {
@@ -54,29 +52,22 @@ final class RelyingParty {
         }
         ProviderClaims idToken = verify(tokens.idToken(), nonce);
         lacksRefreshTokens = tokens.refreshToken() == null;
-        ProviderClaims claims = claimsWithGroups(idToken, tokens);
-        String name = idToken.name().or(claims::name).orElse(idToken.subject());
-        return toUser(claims, name, idToken.expiresAt());
+        return VerifiedUser.of(idToken, claimsWithGroups(idToken, tokens), provider);
     }
 
-    /** Verifies refreshed tokens (OpenID Connect Core 1.0 section 12.2). Groups are never carried over. */
-    VerifiedUser verifyRefresh(Tokens tokens, String subject, String name) throws IOException {
+    /** Verifies refreshed tokens (OpenID Connect Core 1.0 section 12.2), and returns the user's current groups. */
+    SortedSet<String> verifyRefresh(Tokens tokens, String subject) throws IOException {
         if (tokens.idToken() == null) {
             ProviderClaims claims = userInfo(tokens, subject)
                     .orElseThrow(() -> new SignInRejectedException("cannot recheck the '" + provider.groupsClaim()
                             + "' claim: the identity provider returned no ID token and has no UserInfo endpoint"));
-            return toUser(claims, name, clock.instant().plus(provider.recheck()));
+            return VerifiedUser.storableGroups(claims, provider);
         }
         ProviderClaims idToken = verify(tokens.idToken(), null);
         if (!idToken.subject().equals(subject)) {
             throw new SignInRejectedException("the identity provider returned another user");
         }
-        return toUser(claimsWithGroups(idToken, tokens), idToken.name().orElse(name), idToken.expiresAt());
-    }
-
-    private VerifiedUser toUser(ProviderClaims claims, String name, Instant expiresAt) throws SignInRejectedException {
-        return new VerifiedUser(
-                claims.subject(), name, claims.groups(provider.groupsClaim()), clock.instant(), expiresAt);
+        return VerifiedUser.storableGroups(claimsWithGroups(idToken, tokens), provider);
     }
 
     private ProviderClaims verify(String idToken, @Nullable String nonce) throws IOException {

@@ -10,13 +10,12 @@ import java.util.Optional;
 import tools.jackson.core.JacksonException;
 
 /**
- * A kind of token in which a CLI holds its own sign-in state. The state is encrypted and authenticated, so every manager
+ * A kind of token in which a client holds its own sign-in state. The state is encrypted and authenticated, so every manager
  * can continue the session without storing it, and the provider's tokens are of no use elsewhere.
  */
 record SealedTokenType<T>(String prefix, Class<T> type) {
     String seal(SecretCipher cipher, IdentityProvider provider, T content) {
-        Bytes sealed = cipher.seal(
-                prefix + VerifiedUser.binding(provider), Json.mapper().writeValueAsBytes(content));
+        Bytes sealed = cipher.seal(prefix + binding(provider), Json.mapper().writeValueAsBytes(content));
         return prefix + Base64.getUrlEncoder().withoutPadding().encodeToString(sealed.toArray());
     }
 
@@ -27,10 +26,14 @@ record SealedTokenType<T>(String prefix, Class<T> type) {
         }
         try {
             Bytes sealed = Bytes.of(Base64.getUrlDecoder().decode(token.substring(prefix.length())));
-            return Optional.of(
-                    Json.mapper().readValue(cipher.unseal(prefix + VerifiedUser.binding(provider), sealed), type));
+            return Optional.of(Json.mapper().readValue(cipher.unseal(prefix + binding(provider), sealed), type));
         } catch (IllegalArgumentException | CryptoException | JacksonException e) {
             return Optional.empty();
         }
+    }
+
+    /** Returns the settings on which a sign-in depends. Sessions end when they change. */
+    static String binding(IdentityProvider provider) {
+        return String.join("\n", provider.issuer(), provider.client(), provider.groupsClaim());
     }
 }

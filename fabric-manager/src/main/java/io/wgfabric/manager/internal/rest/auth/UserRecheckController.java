@@ -1,14 +1,17 @@
 package io.wgfabric.manager.internal.rest.auth;
 
+import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.IdentityProvider;
-import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.ProviderAccount;
+import io.wgfabric.api.internal.state.ProviderAccount.CheckResult;
 import io.wgfabric.api.internal.state.User;
-import io.wgfabric.api.node.NodeOwner;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.InternalCommand;
+import io.wgfabric.core.internal.command.InternalCommand.UserCheck;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.manager.internal.oidc.OpenIdClient.Tokens;
 import io.wgfabric.manager.internal.oidc.SignInRejectedException;
@@ -19,7 +22,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
-import java.util.Set;
 import java.util.SortedSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -31,18 +33,15 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks the identity provider whether the owners of nodes still exist, and in which groups. Providers announce neither, so
- * only a refresh reveals it. Only the Raft leader refreshes, because a provider may accept each refresh token only once.
- * Anything but a clear refusal leaves a user's access as it is, so that an outage locks no one out.
+ * Asks the identity provider whether the users still exist, and in which groups. Providers announce neither, so only a refresh
+ * reveals it. Only the Raft leader refreshes, because a provider may accept each refresh token only once. {@link ProviderAccount}
+ * decides what a result means.
  */
 public final class UserRecheckController implements AutoCloseable {
     private static final System.Logger LOGGER = System.getLogger(UserRecheckController.class.getName());
 
     /** The number of users that are checked at once. */
-    private static final int BATCH_SIZE = 16;
-
-    /** The errors that concern the user, and not the client or the provider (RFC 6749 section 5.2). */
-    private static final Set<String> REFUSALS = Set.of("invalid_grant", "access_denied");
+    private static final int CONCURRENT_CHECKS = 16;
 
     /** A slow provider may have rotated the token already, so giving up on its response would lock the user out. */
     private static final Duration REFRESH_TIMEOUT = Duration.ofMinutes(1);
@@ -51,10 +50,10 @@ public final class UserRecheckController implements AutoCloseable {
     private final OidcAuthenticator oidc;
     private final ScheduledExecutorService timer =
             Executors.newSingleThreadScheduledExecutor(OidcAuthenticator.THREADS);
-    private final ExecutorService requests = Executors.newCachedThreadPool(OidcAuthenticator.THREADS);
+    private final ExecutorService requests = Executors.newFixedThreadPool(CONCURRENT_CHECKS, OidcAuthenticator.THREADS);
 
-    /** The rotated tokens that are not committed yet. They are retried even after a loss of leadership. */
-    private final Queue<InternalCommand.RefreshToken> unstored = new ConcurrentLinkedQueue<>();
+    /** The results that are not committed yet. They may hold rotated tokens, so they are retried even after a loss of leadership. */
+    private final Queue<UserCheck> unstored = new ConcurrentLinkedQueue<>();
 
     private volatile @Nullable String failure;
 
@@ -73,11 +72,8 @@ public final class UserRecheckController implements AutoCloseable {
 
     private void tick() {
         try {
-            storeRotatedTokens();
-            IdentityProvider provider = oidc.store()
-                    .provider()
-                    .filter(settings -> settings.nodes() != null)
-                    .orElse(null);
+            storeResults();
+            IdentityProvider provider = oidc.store().provider().orElse(null);
             // A new leader waits for one tick, in which its predecessor can store its tokens.
             boolean isEstablished = wasLeader;
             wasLeader = provider != null && fabric.log().status().isLeader();
@@ -87,8 +83,7 @@ public final class UserRecheckController implements AutoCloseable {
                 lastRound = start;
             }
         } catch (RuntimeException e) {
-            LOGGER.log(
-                    System.Logger.Level.WARNING, "Cannot recheck the owners of nodes; retrying: {0}", e.getMessage());
+            LOGGER.log(System.Logger.Level.WARNING, "Cannot recheck the users; retrying: {0}", e.getMessage());
         }
     }
 
@@ -103,75 +98,101 @@ public final class UserRecheckController implements AutoCloseable {
 
     private void recheckAll(RelyingParty party) {
         failure = null;
-        List<String> owners = fabric.view().nodes().stream()
-                .map(Node::owner)
-                .filter(Objects::nonNull)
-                .map(NodeOwner::id)
-                .distinct()
-                .toList();
-        for (int from = 0;
-                from < owners.size() && fabric.log().status().isLeader() && !timer.isShutdown();
-                from += BATCH_SIZE) {
-            FabricStateView view = fabric.freshView().toCompletableFuture().join();
-            CompletableFuture.allOf(owners.stream()
-                            .skip(from)
-                            .limit(BATCH_SIZE)
-                            .flatMap(id -> view.user(id).stream())
-                            .filter(user -> user.session() != null
-                                    && user.issuer().equals(party.provider().issuer()))
-                            .map(user -> CompletableFuture.runAsync(() -> recheck(party, user), requests))
-                            .toArray(CompletableFuture<?>[]::new))
-                    .join();
-        }
+        FabricStateView view = fabric.freshView().toCompletableFuture().join();
+        CompletableFuture.allOf(view.users().stream()
+                        .filter(user -> needsCheck(party, user))
+                        .map(user -> CompletableFuture.runAsync(() -> recheckIfLeader(party, user.id()), requests))
+                        .toArray(CompletableFuture<?>[]::new))
+                .join();
+        storeResults();
         if (failure != null) {
             LOGGER.log(
                     System.Logger.Level.WARNING,
-                    "Cannot recheck some users, whose nodes keep their access until they expire: {0}",
+                    "Cannot recheck some users, who keep their access for signIn.maxUnconfirmed: {0}",
                     failure);
         }
     }
 
-    private void recheck(RelyingParty party, User user) {
-        User.Session session = Objects.requireNonNull(user.session());
-        try {
-            SortedSet<String> groups = fetchGroups(party, user, session);
-            if (!Objects.equals(groups, session.refused() ? null : user.groups())) {
-                submit(new InternalCommand.RecheckUser(user.id(), session.revision(), groups));
-            }
-        } catch (IOException e) {
-            failure = e.getMessage();
+    /** A user without access is checked too, because the provider may enable the account again. */
+    private static boolean needsCheck(RelyingParty party, User user) {
+        return user.account() != null && (user.account().hasAccess() || usableToken(party, user) != null);
+    }
+
+    /** A refresh token is sent only to the provider that has issued it. */
+    private static @Nullable Bytes usableToken(RelyingParty party, User user) {
+        return user.account() != null && user.issuer().equals(party.provider().issuer())
+                ? user.account().refreshToken()
+                : null;
+    }
+
+    /** Reads the user again, who may have signed in since the round began. */
+    private void recheckIfLeader(RelyingParty party, String id) {
+        if (fabric.log().status().isLeader() && !timer.isShutdown()) {
+            fabric.view().user(id).ifPresent(user -> recheck(party, user));
         }
     }
 
-    /** Returns the user's groups, or null if the provider refuses the user. */
-    private @Nullable SortedSet<String> fetchGroups(RelyingParty party, User user, User.Session session)
-            throws IOException {
-        String token = oidc.store().unsealRefreshToken(user.id(), session.refreshToken());
+    private void recheck(RelyingParty party, User user) {
+        ProviderAccount account = Objects.requireNonNull(user.account());
+        UserCheck check = check(party, user, account.signInRevision());
+        ProviderAccount next = account.afterCheck(
+                check.result(),
+                account.signedOut(),
+                fabric.time(),
+                party.provider().maxUnconfirmed());
+        if (check.result() != CheckResult.CONFIRMED && check.refreshToken() == null && next.equals(account)) {
+            return;
+        }
+        unstored.add(check);
+        // Only a confirmation that changes nothing can wait for others.
+        if (check.result() != CheckResult.CONFIRMED
+                || check.refreshToken() != null
+                || check.groups() != null
+                || unstored.size() >= CONCURRENT_CHECKS) {
+            storeResults();
+        }
+    }
+
+    /** Never throws, because a check that cannot run must count against the limit too. */
+    private UserCheck check(RelyingParty party, User user, Revision signIn) {
+        Bytes sealed = usableToken(party, user);
+        if (sealed == null) {
+            return new UserCheck(user.id(), signIn, CheckResult.FAILED, null, null);
+        }
+        Bytes rotated = null;
         try {
+            String token = oidc.store().unsealRefreshToken(user.id(), sealed);
             Tokens tokens = party.client().withIdleTimeout(REFRESH_TIMEOUT).refresh(token);
             String next = Objects.requireNonNull(tokens.refreshToken());
-            if (!next.equals(token)) {
-                unstored.add(new InternalCommand.RefreshToken(
-                        user.id(), session.revision(), oidc.store().sealRefreshToken(user.id(), next)));
-                storeRotatedTokens();
+            rotated = next.equals(token) ? null : oidc.store().sealRefreshToken(user.id(), next);
+            SortedSet<String> groups = currentGroups(party, tokens, user);
+            return new UserCheck(
+                    user.id(), signIn, CheckResult.CONFIRMED, groups.equals(user.groups()) ? null : groups, rotated);
+        } catch (IOException | RuntimeException e) {
+            if (e instanceof SignInRejectedException rejection && rejection.isRefusal()) {
+                return new UserCheck(user.id(), signIn, CheckResult.REFUSED, null, rotated);
             }
-            return party.verifyRefresh(tokens, user.subject(), user.name()).storableGroups(party.provider());
+            failure = user.name() + ": " + e.getMessage();
+            return new UserCheck(user.id(), signIn, CheckResult.FAILED, null, rotated);
+        }
+    }
+
+    private static SortedSet<String> currentGroups(RelyingParty party, Tokens tokens, User user) throws IOException {
+        try {
+            return party.verifyRefresh(tokens, user.subject());
         } catch (SignInRejectedException e) {
             if (e.code().equals(SignInRejectedException.NO_GROUPS)) {
                 return Collections.emptySortedSet();
-            }
-            if (REFUSALS.contains(e.code())) {
-                return null;
             }
             throw e;
         }
     }
 
-    /** Tokens that arrive while a command is in flight share the next one. */
-    private synchronized void storeRotatedTokens() {
-        List<InternalCommand.RefreshToken> batch = List.copyOf(unstored);
+    /** Results that arrive while a command is in flight share the next one. */
+    private synchronized void storeResults() {
+        List<UserCheck> batch = List.copyOf(unstored);
         if (!batch.isEmpty()) {
-            submit(new InternalCommand.StoreRefreshTokens(batch));
+            submit(new InternalCommand.RecheckUsers(batch));
             unstored.removeAll(batch);
         }
     }
@@ -182,7 +203,7 @@ public final class UserRecheckController implements AutoCloseable {
                 .join();
     }
 
-    /** Waits briefly for a batch in progress, because a user whose rotated token is lost has to sign in again. */
+    /** Waits briefly for the checks in progress, because a user whose rotated token is lost has to sign in again. */
     @Override
     public void close() {
         timer.shutdown();

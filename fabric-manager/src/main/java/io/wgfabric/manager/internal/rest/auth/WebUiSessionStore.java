@@ -12,7 +12,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
@@ -47,7 +46,7 @@ public final class WebUiSessionStore {
          * Returns the session owner's current identity. Returns {@link ApiCallerIdentity.Anonymous} if the owner has
          * lost access.
          */
-        CompletableFuture<ApiCallerIdentity> toCaller(String remoteAddress);
+        ApiCallerIdentity toCaller(String remoteAddress);
     }
 
     private record Session(long number, SessionOwner owner, Instant openedAt, Instant lastUsedAt) {

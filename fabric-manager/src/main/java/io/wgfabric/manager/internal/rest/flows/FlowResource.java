@@ -7,6 +7,7 @@ import static io.wgfabric.manager.internal.rest.routing.ApiRoute.GET;
 import static io.wgfabric.manager.internal.rest.routing.ApiRoute.POST;
 import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.invalid;
+import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.rateLimited;
 import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.validated;
 
 import io.wgfabric.api.internal.state.Node;
@@ -19,6 +20,7 @@ import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
 import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
+import io.wgfabric.protocol.internal.ratelimit.RateLimiter;
 import io.wgfabric.protocol.internal.wire.FlowReport;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
@@ -28,6 +30,12 @@ import org.jspecify.annotations.Nullable;
 
 /** REST endpoints for flow logs. */
 public final class FlowResource {
+    /** The maximum burst of entries from a node that forwards for no other. Its agent sends the rest with later windows. */
+    private static final int ENTRY_BURST = 2_000;
+
+    private static final int ENTRIES_PER_SECOND = 100;
+
+    private final RateLimiter entryLimiter = new RateLimiter(System::nanoTime, ENTRY_BURST, ENTRIES_PER_SECOND);
     private final FlowStore flows;
     private final AsyncRestResponder support;
 
@@ -95,6 +103,13 @@ public final class FlowResource {
 
     private void report(RestExchange exchange) {
         Node reporter = ((ApiCallerIdentity.Member) exchange.caller()).node();
-        support.respondNoContent(exchange, flows.submit(reporter, exchange.parseBody(FlowReport.class)));
+        FlowReport report = exchange.parseBody(FlowReport.class);
+        if (!reporter.isRouter()
+                && !entryLimiter.tryAcquire(
+                        reporter.id().text(),
+                        report.entries().size() + report.overflows().size())) {
+            throw rateLimited("too many flows from this node; retry later");
+        }
+        support.respondNoContent(exchange, flows.submit(reporter, report));
     }
 }

@@ -64,9 +64,27 @@ public final class UserResource {
                         .describedAs("Lets a removed user sign in again. Nothing that was removed comes back.")
                         .parameter(USER)
                         .returns(UserInfo.class),
+                route(POST, "/v1/users/{user}/suspend", this::suspend, ADMIN)
+                        .named(ApiTag.USERS, "suspendUser")
+                        .describedAs("Ends all access of a user until the user is resumed. Deletes nothing.")
+                        .parameter(USER)
+                        .accepts(UserMessages.SuspendUserRequest.class)
+                        .returns(UserInfo.class),
+                route(POST, "/v1/users/{user}/resume", this::resume, ADMIN)
+                        .named(ApiTag.USERS, "resumeUser")
+                        .describedAs("Ends the suspension of a user.")
+                        .parameter(USER)
+                        .returns(UserInfo.class),
+                route(POST, "/v1/users/{user}/link", this::link, ADMIN)
+                        .named(ApiTag.USERS, "linkUser")
+                        .describedAs(
+                                "Moves a user to another account at an identity provider, which changes the user's ID.")
+                        .parameter(USER)
+                        .accepts(UserMessages.LinkUserRequest.class)
+                        .returns(UserInfo.class),
                 route(PUT, "/v1/users/{user}/name", this::rename, ADMIN)
                         .named(ApiTag.USERS, "renameUser")
-                        .describedAs("Changes the name by which the access policy selects a user.")
+                        .describedAs("Changes and approves the name by which the access policy selects a user.")
                         .parameter(USER)
                         .accepts(UserMessages.RenameUserRequest.class)
                         .returns(UserInfo.class),
@@ -108,6 +126,30 @@ public final class UserResource {
     private void restore(RestExchange exchange) {
         support.respondAsync(
                 exchange, users.restore(exchange.actor(), exchange.requestId(), exchange.pathParam("user")));
+    }
+
+    private void suspend(RestExchange exchange) {
+        String reason =
+                exchange.parseBody(UserMessages.SuspendUserRequest.class).reason();
+        support.respondAsync(
+                exchange, users.suspend(exchange.actor(), exchange.requestId(), exchange.pathParam("user"), reason));
+    }
+
+    private void resume(RestExchange exchange) {
+        support.respondAsync(
+                exchange, users.resume(exchange.actor(), exchange.requestId(), exchange.pathParam("user")));
+    }
+
+    private void link(RestExchange exchange) {
+        var account = exchange.parseBody(UserMessages.LinkUserRequest.class);
+        support.respondAsync(
+                exchange,
+                users.link(
+                        exchange.actor(),
+                        exchange.requestId(),
+                        exchange.pathParam("user"),
+                        account.issuer(),
+                        account.subject()));
     }
 
     private void rename(RestExchange exchange) {

@@ -183,10 +183,10 @@ public final class ApiRequests {
      * @param issuer the provider's issuer URL
      * @param client the cluster's client ID at the provider
      * @param roles the role of each group; a user gets the highest role among their groups, and no access without one
-     * @param scopes the scopes to request; defaults to {@code openid} and {@code profile}, and with {@code nodes} also
-     *     {@code offline_access}
+     * @param scopes the scopes to request; defaults to {@code openid}, {@code profile} and {@code offline_access}
      * @param groupsClaim the claim that lists a user's groups; defaults to {@code groups}
      * @param recheckSeconds how often an account is revalidated with the provider; defaults to 300
+     * @param maxUnconfirmedSeconds how long a user keeps access while those checks fail; defaults to 24 hours
      * @param ca the PEM certificates that the provider's TLS certificate must chain to; defaults to the Java trust store
      * @param clientSecret the secret of a confidential client; never returned
      * @param clientAuthMethod {@code client_secret_basic}, the default with a secret, or {@code client_secret_post};
@@ -201,6 +201,7 @@ public final class ApiRequests {
             @Nullable List<String> scopes,
             @Nullable String groupsClaim,
             @Nullable Integer recheckSeconds,
+            @Nullable Long maxUnconfirmedSeconds,
             @Nullable String ca,
             @Nullable String clientSecret,
             @Nullable @TextOf(ClientAuthMethod.class) String clientAuthMethod,
@@ -217,6 +218,7 @@ public final class ApiRequests {
                     provider.scopes(),
                     provider.groupsClaim(),
                     recheck,
+                    provider.maxUnconfirmed().toSeconds(),
                     provider.ca(),
                     null,
                     provider.clientAuthMethod() == null
@@ -247,14 +249,11 @@ public final class ApiRequests {
             return new IdentityProvider(
                     issuer,
                     client,
-                    Objects.requireNonNullElse(
-                            scopes,
-                            nodes == null
-                                    ? List.of("openid", "profile")
-                                    : List.of("openid", "profile", "offline_access")),
+                    Objects.requireNonNullElse(scopes, List.of("openid", "profile", "offline_access")),
                     Objects.requireNonNullElse(groupsClaim, "groups"),
                     parsed,
                     Duration.ofSeconds(Objects.requireNonNullElse(recheckSeconds, 300)),
+                    maxUnconfirmedSeconds == null ? Duration.ofDays(1) : Duration.ofSeconds(maxUnconfirmedSeconds),
                     ca,
                     authMethod(),
                     authorizationParameters,
@@ -280,17 +279,23 @@ public final class ApiRequests {
      * @param groups the groups whose members may own nodes
      * @param maxPerUser how many nodes each of them may own; defaults to 10
      * @param expirySeconds how long a node has access after its owner has signed in for it; defaults to 30 days
-     * @param trustNames whether users cannot choose their names at the provider, so that a new user may have a name to which the
-     *     access policy already refers; defaults to false
+     * @param trustNames whether users cannot choose their user names at the provider, so that the names need no approval;
+     *     defaults to false
+     * @param deviceFlow whether users may also approve a node with a code on the provider's page; defaults to true
      */
     public record UserNodeSettings(
             SortedSet<String> groups,
             @Nullable Integer maxPerUser,
             @Nullable Long expirySeconds,
-            @Nullable Boolean trustNames) {
+            @Nullable Boolean trustNames,
+            @Nullable Boolean deviceFlow) {
         static UserNodeSettings of(IdentityProvider.UserNodes nodes) {
             return new UserNodeSettings(
-                    nodes.groups(), nodes.maxPerUser(), nodes.expiry().toSeconds(), nodes.trustNames());
+                    nodes.groups(),
+                    nodes.maxPerUser(),
+                    nodes.expiry().toSeconds(),
+                    nodes.trustNames(),
+                    nodes.deviceFlow());
         }
 
         IdentityProvider.UserNodes toUserNodes() {
@@ -298,7 +303,8 @@ public final class ApiRequests {
                     Objects.requireNonNullElse(groups, Collections.emptySortedSet()),
                     Objects.requireNonNullElse(maxPerUser, 10),
                     expirySeconds == null ? Duration.ofDays(30) : Duration.ofSeconds(expirySeconds),
-                    Boolean.TRUE.equals(trustNames));
+                    Boolean.TRUE.equals(trustNames),
+                    !Boolean.FALSE.equals(deviceFlow));
         }
     }
 

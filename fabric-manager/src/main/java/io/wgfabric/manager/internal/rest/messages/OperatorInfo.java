@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param owner the name of the user who holds the credential; absent if none was named
  * @param expires when the credential stops working; absent if it does not expire
  * @param provenance who created the credential and why, and its last use, which may be up to an hour out of date
+ * @param problem why the credential does not work, because its owner or creator has no access; absent if they have
  */
 public record OperatorInfo(
         OperatorId id,
@@ -26,4 +27,5 @@ public record OperatorInfo(
         @Nullable SortedSet<String> tags,
         @Nullable String owner,
         @Nullable Instant expires,
-        Provenance provenance) {}
+        Provenance provenance,
+        @Nullable String problem) {}

@@ -32,7 +32,7 @@ public final class SignInMessages {
     /**
      * A request for a user credential.
      *
-     * @param grant the device code of a sign-in in progress, or the refresh token of the latest response
+     * @param grant the device code of a sign-in in progress
      */
     public record UserTokenRequest(String grant) {
         public UserTokenRequest {
@@ -50,17 +50,21 @@ public final class SignInMessages {
      *
      * @param credential a bearer credential for all managers
      * @param lifetimeSeconds how long the credential is valid; 0 without one
-     * @param refreshToken the token that replaces the previous one, even without a credential
+     *
      * @param retryReason why there is no credential yet: {@code authorization_pending}, {@code slow_down}, or the
      *     description of a failure of the provider
      */
     public record UserTokenResponse(
             @Nullable String credential,
             long lifetimeSeconds,
-            @Nullable String refreshToken,
+
             @Nullable String retryReason) {
         public static final String PENDING = "authorization_pending";
         public static final String SLOW_DOWN = "slow_down";
+
+        public static UserTokenResponse retry(String reason) {
+            return new UserTokenResponse(null, 0, reason);
+        }
 
         @Override
         public String toString() {

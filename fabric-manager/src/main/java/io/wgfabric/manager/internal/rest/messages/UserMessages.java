@@ -12,6 +12,7 @@ import io.wgfabric.api.security.UserInfo;
 import io.wgfabric.manager.client.model.NodeInfo;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +41,51 @@ public final class UserMessages {
      * @param name the name by which the access policy will select the user
      */
     public record RenameUserRequest(String name) {}
+
+    /**
+     * A request to suspend a user.
+     *
+     * @param reason one line for other operators and the audit log
+     */
+    public record SuspendUserRequest(String reason) {
+        public SuspendUserRequest {
+            ApiRequests.requireNoCredential("reason", reason);
+        }
+    }
+
+    /**
+     * A request to move a user to another account at an identity provider.
+     *
+     * @param issuer the provider's issuer URL
+     * @param subject the provider's ID for the account
+     */
+    public record LinkUserRequest(String issuer, String subject) {
+        public LinkUserRequest {
+            ApiRequests.requireNoCredential("account", List.of(issuer, subject));
+        }
+    }
+
+    /**
+     * A request to change the owner of a node.
+     *
+     * @param owner the ID or approved name of a user
+     */
+    public record SetOwnerRequest(String owner) {
+        public SetOwnerRequest {
+            Objects.requireNonNull(owner);
+        }
+    }
+
+    /**
+     * A request to extend or end the sign-in of a user's node.
+     *
+     * @param ttlSeconds the lifetime from now on, at most that of a new sign-in; 0 ends the sign-in
+     */
+    public record SetExpiryRequest(Long ttlSeconds) {
+        public SetExpiryRequest {
+            Objects.requireNonNull(ttlSeconds);
+        }
+    }
 
     /**
      * A request to replace the groups of a local user.
@@ -104,6 +150,7 @@ public final class UserMessages {
      * @param os the operating system that it reports
      * @param joined when it was added
      * @param expires when it loses access unless the user renews it
+     * @param expiresSoon whether it is time to warn the user
      */
     public record OwnedNode(
             NodeId id,
@@ -113,7 +160,8 @@ public final class UserMessages {
             List<Address> addresses,
             @Nullable String os,
             Instant joined,
-            @Nullable Instant expires) {}
+            @Nullable Instant expires,
+            boolean expiresSoon) {}
 
     /**
      * A reference to a node's request for approval.

@@ -23,7 +23,7 @@ public enum AccessRequirement {
     ITSELF,
     /** Grants API access to a node whose join is not yet approved. If the path names a node, it must be the caller. */
     PENDING,
-    /** Allows a node to remove itself from the cluster. This includes a quarantined node or one awaiting approval. */
+    /** Allows a node to remove itself from the cluster. It may be expired or pending, but not quarantined. */
     LEAVING,
     /**
      * Allows a node to renew its own certificate. The node must be the one in the request path and must not be
@@ -54,7 +54,10 @@ public enum AccessRequirement {
                 caller instanceof Member member
                         && member.node().isPending()
                         && (pathNode == null || matchesPath(member.node(), pathNode));
-            case LEAVING -> caller instanceof Member member && matchesPath(member.node(), pathNode);
+            case LEAVING ->
+                caller instanceof Member member
+                        && !member.node().isQuarantined()
+                        && matchesPath(member.node(), pathNode);
             case RENEWING ->
                 (caller instanceof Member member
                                 && !member.node().isQuarantined()

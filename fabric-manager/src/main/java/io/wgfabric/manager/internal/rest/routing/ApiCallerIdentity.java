@@ -2,6 +2,7 @@ package io.wgfabric.manager.internal.rest.routing;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.security.Actor;
@@ -28,12 +29,15 @@ public sealed interface ApiCallerIdentity {
     /** Returns the caller's identity for the audit log. */
     Actor actor();
 
-    /** Returns the caller that has proved possession of an operator credential, which may have expired. */
-    static ApiCallerIdentity of(Operator operator, String remoteAddress, Instant now) {
-        return operator.isValidAt(now)
-                ? new OperatorUser(operator, remoteAddress)
-                : new Anonymous(
-                        remoteAddress, "operator credential " + operator.name() + " expired at " + operator.expires());
+    /** Returns the caller that has proved possession of an operator credential, which may not work now. */
+    static ApiCallerIdentity of(Operator operator, FabricStateView view, String remoteAddress, Instant now) {
+        if (!operator.isValidAt(now)) {
+            return new Anonymous(
+                    remoteAddress, "operator credential " + operator.name() + " expired at " + operator.expires());
+        }
+        return view.credentialProblem(operator)
+                .<ApiCallerIdentity>map(problem -> new Anonymous(remoteAddress, problem.toString()))
+                .orElseGet(() -> new OperatorUser(operator, remoteAddress));
     }
 
     /** A caller without a valid credential. The reason is null if it presented none. */

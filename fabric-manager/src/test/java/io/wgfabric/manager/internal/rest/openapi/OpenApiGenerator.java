@@ -116,7 +116,7 @@ public final class OpenApiGenerator {
                 .put(
                         "description",
                         "The `credential` field of the file that `fabric operator create` writes,"
-                                + " or a user's credential or ID token. Permissions depend on the role.");
+                                + " or a user's credential. Permissions depend on the role.");
         schemes.putObject(ACCOUNT_SCHEME)
                 .put("type", "http")
                 .put("scheme", "bearer")
