@@ -120,9 +120,9 @@ final class RestoreBackupCommand implements Callable<Integer> {
         printGracePeriod(out, result.usersInGracePeriod());
         out.println("A backup contains no flow history, web UI sessions or credential files. If you have no admin"
                 + " credential left, run: fabric operator create NAME --role admin --out FILE");
-        out.println(
-                "If you revoked credentials, suspended or removed users, or quarantined or removed nodes, after the backup was taken,"
-                        + " do so again now: the restore has undone those changes.");
+        out.println("If you revoked credentials, suspended or removed users, or "
+                + "quarantined or removed nodes, after the backup was taken,"
+                + " do so again now: the restore has undone those changes.");
         out.flush();
         return 0;
     }

@@ -41,8 +41,8 @@ public interface UserDirectory {
     CompletionStage<UserInfo> restore(Actor actor, RequestId request, String user);
 
     /**
-     * Ends all access of a user until {@link #resume}, and deletes nothing. The user's nodes expire, the user's sessions end, and
-     * the credentials and tokens that the user owns or has created stop working.
+     * Ends all access of a user until {@link #resume}, and deletes nothing. The user's nodes expire, the user's
+     * sessions end, and the credentials and tokens that the user owns or has created stop working.
      *
      * @param reason one line for other operators and the audit log
      */
@@ -52,16 +52,16 @@ public interface UserDirectory {
     CompletionStage<UserInfo> resume(Actor actor, RequestId request, String user);
 
     /**
-     * Moves a user, with all that the user owns or has created, to another account at an identity provider. The user keeps the
-     * name and gets a new ID, and must sign in within {@code signIn.maxUnconfirmed} to keep access. If the account has signed in
-     * already, the two users become one. Has no effect if the user has that account. The user must be given
-     * by ID unless the name is approved.
+     * Moves a user, with all that the user owns or has created, to another account at an identity provider. The user
+     * keeps the name and gets a new ID, and must sign in within {@code signIn.maxUnconfirmed} to keep access. If the
+     * account has signed in already, the two users become one. Has no effect if the user has that account. The user
+     * must be given by ID unless the name is approved.
      */
     CompletionStage<UserInfo> link(Actor actor, RequestId request, String user, String issuer, String subject);
 
     /**
-     * Changes the name by which the access policy selects a user: 1 to 64 printable ASCII characters without spaces. The name
-     * then counts as approved, even if it is the current one.
+     * Changes the name by which the access policy selects a user: 1 to 64 printable ASCII characters without spaces.
+     * The name then counts as approved, even if it is the current one.
      */
     CompletionStage<UserInfo> rename(Actor actor, RequestId request, String user, String name);
 

@@ -131,8 +131,8 @@ public record PolicySelector(Kind kind, String value) implements Comparable<Poli
     }
 
     /**
-     * Returns the {@linkplain #label labels} of a node with the given tags and owner. Packet filters and applications authorize
-     * by these, so they omit a name that the owner may have chosen.
+     * Returns the {@linkplain #label labels} of a node with the given tags and owner. Packet filters and applications
+     * authorize by these, so they omit a name that the owner may have chosen.
      */
     public static Set<String> labelsOf(Set<String> tags, @Nullable NodeOwner owner) {
         if (owner == null) {

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  * @param creator the ID of the actor that created it, as in the audit log
  * @param creatorName the name that the actor had at that time
  * @param users the IDs of the users who may have created it: directly, or by holding or creating a credential that did
- * @param signedInUser the ID of the user from whose single sign-on role it derives, directly or through credentials; absent
- *     if there is none
+ * @param signedInUser the ID of the user from whose single sign-on role it derives, directly or through credentials;
+ *     absent if there is none
  * @param created when it was created
  * @param description the creator's note on its purpose; absent if there is none
  * @param lastUsed when it was last used; absent if it never was

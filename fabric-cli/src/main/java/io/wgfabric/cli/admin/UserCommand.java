@@ -135,7 +135,8 @@ public final class UserCommand {
             printer.print(
                     api.suspendUser(user, reason),
                     info -> "Suspended user " + info.name() + ", who owns " + pluralize(info.nodes(), "node")
-                            + ". Join rules and temporary tags that the user has set stay in effect.\nTo undo this, run: fabric user resume "
+                            + ". Join rules and temporary tags that the user has set stay in "
+                            + "effect.\nTo undo this, run: fabric user resume "
                             + info.name() + "\n");
             rollout.report(api, printer);
         }

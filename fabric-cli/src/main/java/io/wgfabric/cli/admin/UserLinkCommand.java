@@ -79,7 +79,10 @@ final class UserLinkCommand extends AbstractApiCommand {
                         () -> new IllegalArgumentException("the cluster has no identity provider; specify --issuer"));
     }
 
-    /** Includes removed users, who could otherwise sign in as new ones. A repeated run continues with those that are left. */
+    /**
+     * Includes removed users, who could otherwise sign in as new ones. A repeated run continues with those that are
+     * left.
+     */
     private void linkAll(RestFabricClient api, String target) throws IOException {
         List<UserInfo> users = api.listUsers().value().stream()
                 .filter(each -> Objects.equals(each.issuer(), fromIssuer))

@@ -58,14 +58,13 @@ final class UserAccessCheck {
                 .toList();
         return unconfirmed.isEmpty()
                 ? Optional.empty()
-                : Optional.of(
-                        DiagnosticResult.warning(
-                                CHECK,
-                                "the identity provider does not confirm " + pluralize(unconfirmed.size(), "user") + ": "
-                                        + abbreviate(unconfirmed.stream()
-                                                .map(UserInfo::name)
-                                                .toList()),
-                                "'fabric user list -o wide' shows when their access ends. If a person has left, run: fabric user remove NAME"));
+                : Optional.of(DiagnosticResult.warning(
+                        CHECK,
+                        "the identity provider does not confirm " + pluralize(unconfirmed.size(), "user") + ": "
+                                + abbreviate(
+                                        unconfirmed.stream().map(UserInfo::name).toList()),
+                        "'fabric user list -o wide' shows when their access ends. If a "
+                                + "person has left, run: fabric user remove NAME"));
     }
 
     /** An agent warns its owner, but a WireGuard app cannot. */
@@ -84,11 +83,11 @@ final class UserAccessCheck {
         }
         return expiring.isEmpty()
                 ? Optional.empty()
-                : Optional.of(
-                        DiagnosticResult.warning(
-                                CHECK,
-                                pluralize(expiring.size(), "device") + " will expire soon: " + abbreviate(expiring),
-                                "ask the owners to renew them on the page 'My devices', or run: fabric node set-expiry NODE DURATION"));
+                : Optional.of(DiagnosticResult.warning(
+                        CHECK,
+                        pluralize(expiring.size(), "device") + " will expire soon: " + abbreviate(expiring),
+                        "ask the owners to renew them on the page 'My devices', or "
+                                + "run: fabric node set-expiry NODE DURATION"));
     }
 
     private static String abbreviate(List<String> names) {

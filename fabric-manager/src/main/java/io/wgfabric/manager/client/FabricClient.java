@@ -188,7 +188,10 @@ public interface FabricClient {
     /** Ends the suspension of a user. Admins only. */
     ManagerResponse<UserInfo> resumeUser(String user);
 
-    /** Moves a user to another account at an identity provider; see {@link io.wgfabric.core.UserDirectory#link}. Admins only. */
+    /**
+     * Moves a user to another account at an identity provider; see {@link io.wgfabric.core.UserDirectory#link}. Admins
+     * only.
+     */
     ManagerResponse<UserInfo> linkUser(String user, String issuer, String subject);
 
     /** Changes and approves the name by which the access policy selects a user. Admins only. */

@@ -33,8 +33,9 @@ import java.util.regex.Pattern;
  *       192.168.7.9 and the public address 203.0.113.10.
  *   <li>{@code <!-- jwt: HOST FILE ISSUER AUDIENCE SUBJECT -->} writes a JWT to a file, and the public key of all the
  *       page's JWTs to {@code jwks.json}.
- *   <li>{@code <!-- provider: id -->} starts a {@link SimulatedProviderMain} at {@code https://id.example.net}, whose CA is in
- *       {@code provider.pem}. {@code ./browse HOST PATH} then signs in to a manager as a browser does, and prints the response.
+ *   <li>{@code <!-- provider: id -->} starts a {@link SimulatedProviderMain} at {@code https://id.example.net}, whose
+ *       CA is in {@code provider.pem}. {@code ./browse HOST PATH} then signs in to a manager as a browser does, and
+ *       prints the response.
  *   <li>{@code <!-- crash: m1 m2 -->} kills all processes of the hosts and deletes their WireGuard interfaces.
  *   <li>{@code <!-- renumber: m1 m2 -->} moves the hosts from 10.77.0.x to 10.78.0.x.
  * </ul>

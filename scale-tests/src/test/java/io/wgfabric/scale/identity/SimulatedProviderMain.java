@@ -34,16 +34,17 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An OpenID Connect provider at which a sign-in needs no browser. Every path prefix is an issuer. Refresh tokens are single-use.
- * The argument is a PKCS #12 file with the password {@code test}. Requests to these paths control it:
+ * An OpenID Connect provider at which a sign-in needs no browser. Every path prefix is an issuer. Refresh tokens are
+ * single-use. The argument is a PKCS #12 file with the password {@code test}. Requests to these paths control it:
  *
  * <ul>
- *   <li>{@code /admin/person}, with JSON claims: creates or changes an account, and makes it the one that signs in from now on.
+ *   <li>{@code /admin/person}, with JSON claims: creates or changes an account, and makes it the one that signs in from
+ *       now on.
  *   <li>{@code /admin/delete?SUBJECT} deletes an account.
- *   <li>{@code /admin/dex} makes it answer as Dex 2.45 does: a sign-in revokes the account's earlier refresh token, which then gets
- *       {@code invalid_request}, and a deleted account gets the status 500.
- *   <li>{@code /admin/job-jwt} returns what GitLab gives a CI job: a JWT of this issuer with an audience of the job's choice, and
- *       the groups of the person who started it.
+ *   <li>{@code /admin/dex} makes it answer as Dex 2.45 does: a sign-in revokes the account's earlier refresh token,
+ *       which then gets {@code invalid_request}, and a deleted account gets the status 500.
+ *   <li>{@code /admin/job-jwt} returns what GitLab gives a CI job: a JWT of this issuer with an audience of the job's
+ *       choice, and the groups of the person who started it.
  *   <li>{@code /admin/pending} leaves device codes unconfirmed until the next {@code /admin/person}.
  *   <li>{@code /admin/count?GRANT} returns the number of token requests with a grant type that ends with this text.
  * </ul>

@@ -189,8 +189,8 @@ final class UserLifecycleTest {
 
     @Test
     void joinRuleForEveryCustomerOfAPlatformIsRefused() {
-        String rule =
-                "joinRules: [{name: ci, issuer: \"https://ci.example.net\", audience: fabric, tags: [ci], claims: {sub: \"%s\"}}]";
+        String rule = "joinRules: [{name: ci, issuer: \"https://ci.example.net\", "
+                + "audience: fabric, tags: [ci], claims: {sub: \"%s\"}}]";
 
         for (String subject : List.of("repo:*", "repo:acme*", "repo:*/shop:*")) {
             assertContains("must name your organization", hosts.fail(apply(rule.formatted(subject))));
@@ -252,8 +252,8 @@ final class UserLifecycleTest {
     @Test
     void restoreGivesUsersABoundedTimeToSignInAgain() {
         joinLaptop();
-        hosts.run(
-                "m1$ fabric backup  fabric.backup && cp /var/lib/fabric/sealing.key . && cp /var/lib/fabric/operator.json admin.json");
+        hosts.run("m1$ fabric backup  fabric.backup && cp /var/lib/fabric/sealing.key "
+                + ". && cp /var/lib/fabric/operator.json admin.json");
         awaitRechecks(2);
         hosts.crash("m1");
 

@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  *     one
  * @param recheck how often an account is revalidated, from 5 seconds to 1 hour; an account that is disabled at the
  *     provider loses access within this time
- * @param maxUnconfirmed how long a user's nodes, credentials and tokens keep their access while the rechecks fail, from 5
- *     seconds to 30 days
+ * @param maxUnconfirmed how long a user's nodes, credentials and tokens keep their access while the rechecks fail, from
+ *     5 seconds to 30 days
  * @param ca the PEM certificates that the provider's TLS certificate must chain to, at most 16 KiB; null for the Java
  *     trust store
  * @param clientAuthMethod how managers send the client secret; null for a public client (RFC 6749 section 2.1)
@@ -59,7 +59,9 @@ public record IdentityProvider(
     private static final Duration MAX_RECHECK = Duration.ofHours(1);
     private static final Duration MAX_UNCONFIRMED = Duration.ofDays(30);
 
-    /** The standard claims that users can often edit, and that need not be unique (OpenID Connect Core 1.0 section 5.7). */
+    /**
+     * The standard claims that users can often edit, and that need not be unique (OpenID Connect Core 1.0 section 5.7).
+     */
     private static final Set<String> PROFILE_CLAIMS = Set.of(
             "name",
             "given_name",
@@ -93,7 +95,8 @@ public record IdentityProvider(
      * @param groups the groups whose members may own nodes, 1 to 100
      * @param maxPerUser how many nodes each of them may own, 1 to 1,000
      * @param expiry how long a node has access after its owner has signed in for it, 10 seconds to 366 days
-     * @param trustNames whether users cannot choose their {@code preferred_username} at the provider, so that it needs no approval
+     * @param trustNames whether users cannot choose their {@code preferred_username} at the provider, so that it needs
+     *     no approval
      * @param deviceFlow whether a user may also approve a node with a code on the provider's page (RFC 8628)
      */
     public record UserNodes(

@@ -34,8 +34,8 @@ public record JoinRule(
         @Nullable String jwks,
         @Nullable String ca) {
     /**
-     * A subject without a wildcard, or with two complete parts before the first. On a shared platform, the first part is the
-     * type of the subject, and the second is the customer. A UUID in braces identifies a customer by itself.
+     * A subject without a wildcard, or with two complete parts before the first. On a shared platform, the first part
+     * is the type of the subject, and the second is the customer. A UUID in braces identifies a customer by itself.
      */
     private static final Pattern RESTRICTED_SUBJECT =
             Pattern.compile("[^*]+|(([^*:/]++[:/]++){2}|\\{[0-9a-f-]{36}}:).*");

@@ -28,7 +28,10 @@ public record ProviderAccount(
         CONFIRMED,
         /** The checks fail without a clear answer. Access lasts until the limit. */
         UNCONFIRMED,
-        /** The refresh token may be older than the provider's, so a refusal proves nothing. Access lasts until the limit. */
+        /**
+         * The refresh token may be older than the provider's, so a refusal proves nothing. Access lasts until the
+         * limit.
+         */
         RESTORED,
         /** An admin has linked the user to an account that has not signed in yet. Access lasts until the limit. */
         LINKED,
@@ -94,8 +97,8 @@ public record ProviderAccount(
     }
 
     /**
-     * Returns the account after a check. Only a check ends access, and never the clock alone, so that users are not cut off
-     * when the managers return from a long outage of their own.
+     * Returns the account after a check. Only a check ends access, and never the clock alone, so that users are not cut
+     * off when the managers return from a long outage of their own.
      */
     public ProviderAccount afterCheck(CheckResult result, Revision revision, Instant now, Duration maxUnconfirmed) {
         if (result == CheckResult.CONFIRMED) {
@@ -112,7 +115,9 @@ public record ProviderAccount(
         return state == State.CONFIRMED ? counting(State.UNCONFIRMED, now) : this;
     }
 
-    /** Returns the account in a state in which the limit counts. That neither restores access nor restarts the count. */
+    /**
+     * Returns the account in a state in which the limit counts. That neither restores access nor restarts the count.
+     */
     public ProviderAccount counting(State next, Instant now) {
         return hasAccess()
                 ? new ProviderAccount(next, state == State.CONFIRMED ? now : since, lastConfirmed, signIn, signedOut)

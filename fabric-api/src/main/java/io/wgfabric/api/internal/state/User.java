@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  * @param account null for a local user
  * @param suspension the reason for which an admin has suspended the user; null if the user is not suspended
  * @param removed when an admin removed the user. The record stays, so that the user cannot simply sign in again
- * @param formerIds the IDs of the accounts that the user had before a link, newest first. They cannot sign in, because the
- *     person could otherwise escape a suspension or removal
+ * @param formerIds the IDs of the accounts that the user had before a link, newest first. They cannot sign in, because
+ *     the person could otherwise escape a suspension or removal
  */
 public record User(
         String id,

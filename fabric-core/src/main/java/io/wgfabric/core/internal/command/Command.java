@@ -404,8 +404,8 @@ public sealed interface Command {
     }
 
     /**
-     * Moves a user, who is given by ID or approved name, to another account. If that account has signed in already, the two users become one
-     * with the first one's name. The user's ID changes.
+     * Moves a user, who is given by ID or approved name, to another account. If that account has signed in already, the
+     * two users become one with the first one's name. The user's ID changes.
      */
     record LinkUser(String user, String issuer, String subject) implements Command {
         public LinkUser {

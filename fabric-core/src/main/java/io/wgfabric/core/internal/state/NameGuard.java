@@ -29,13 +29,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Enforces the one rule for names: a name that no operator or identity provider has vouched for grants nothing. Only operators
- * name services, but nodes and users can name themselves.
+ * Enforces the one rule for names: a name that no operator or identity provider has vouched for grants nothing. Only
+ * operators name services, but nodes and users can name themselves.
  *
- * <p>The invariant is that no retained policy version, address reservation or DNS record refers to the name of an active node
- * that {@link Node#isSelfNamed named itself}, or of a user whose name is not {@linkplain User#nameApproved approved}. If the
- * reference comes second, it is rejected. If the node or user does, it is rejected or gets another name. Applications refer to
- * names too, so they learn whether a name is approved, and an approved name stays protected after its node is removed or renamed.
+ * <p>The invariant is that no retained policy version, address reservation or DNS record refers to the name of an
+ * active node that {@link Node#isSelfNamed named itself}, or of a user whose name is not {@linkplain User#nameApproved
+ * approved}. If the reference comes second, it is rejected. If the node or user does, it is rejected or gets another
+ * name. Applications refer to names too, so they learn whether a name is approved, and an approved name stays protected
+ * after its node is removed or renamed.
  *
  * <p>Each {@code validate} method returns a rejection, or null if the command may proceed.
  */
@@ -70,7 +71,9 @@ final class NameGuard {
                 && (token.ephemeral() || token.tags().stream().anyMatch(services::containsValue));
     }
 
-    /** Returns the name of a new user. It gets a suffix if it is taken, or if it is not verified and would grant access. */
+    /**
+     * Returns the name of a new user. It gets a suffix if it is taken, or if it is not verified and would grant access.
+     */
     static String availableName(StateTransaction tx, Actor.User claimed, boolean isVerified) {
         String base = UserSyntax.isValidName(claimed.name()) ? claimed.name() : "user";
         boolean isTrusted = isVerified && base.equals(claimed.name());

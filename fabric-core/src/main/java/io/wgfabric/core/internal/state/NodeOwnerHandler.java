@@ -25,8 +25,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles the commands for the owner and the sign-in of a node. Each node has a copy of its owner's name and groups, and is
- * {@linkplain NodeState#EXPIRED expired} unless its owner has access. This class maintains both.
+ * Handles the commands for the owner and the sign-in of a node. Each node has a copy of its owner's name and groups,
+ * and is {@linkplain NodeState#EXPIRED expired} unless its owner has access. This class maintains both.
  */
 final class NodeOwnerHandler {
     private NodeOwnerHandler() {}
@@ -41,7 +41,9 @@ final class NodeOwnerHandler {
                 .toList();
     }
 
-    /** Brings a node in line with its owner and the provider's settings. A pending or quarantined node keeps its state. */
+    /**
+     * Brings a node in line with its owner and the provider's settings. A pending or quarantined node keeps its state.
+     */
     static void updateAccess(StateTransaction tx, NodeId id) {
         Node node = Objects.requireNonNull(tx.nodes().get(id));
         NodeOwner owner = node.owner();

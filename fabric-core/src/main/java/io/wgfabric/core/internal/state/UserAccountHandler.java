@@ -28,13 +28,15 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.TreePSet;
 
-/** Handles the commands that connect users with their accounts at the identity provider; see {@link ProviderAccount}. */
+/**
+ * Handles the commands that connect users with their accounts at the identity provider; see {@link ProviderAccount}.
+ */
 final class UserAccountHandler {
     private UserAccountHandler() {}
 
     /**
-     * Records a sign-in. That of a known user is recorded even if it grants nothing, because it may have revoked the stored
-     * refresh token. The caller decides whether to open a session.
+     * Records a sign-in. That of a known user is recorded even if it grants nothing, because it may have revoked the
+     * stored refresh token. The caller decides whether to open a session.
      */
     static CommandHandlerResult signIn(StateTransaction tx, InternalCommand.SignInUser command) {
         Actor.User claimed = tx.actor.user();
@@ -122,7 +124,10 @@ final class UserAccountHandler {
         return accepted("users", MessageCode.USERS_RECHECKED, command.checks().size());
     }
 
-    /** Called when the cluster continues from an earlier state, whose refresh tokens the provider may have replaced since. */
+    /**
+     * Called when the cluster continues from an earlier state, whose refresh tokens the provider may have replaced
+     * since.
+     */
     static void startGracePeriod(StateTransaction tx) {
         updateAccounts(
                 tx,

@@ -68,7 +68,8 @@ class AuditChangesTest extends AccessTestBase {
     void keepsTheNamesThatActorAndSubjectHad() {
         Actor operator = create(TestStateMachine.SYSTEM, credential(7, OperatorRole.OPERATOR, null), "carol", HOUR);
         assertEquals(
-                "+expires=2026-01-01T01:00:00Z +name=credential7 +owner=carol +role=operator; carol: +name=carol +nameApproved=true",
+                "+expires=2026-01-01T01:00:00Z +name=credential7 +owner=carol "
+                        + "+role=operator; carol: +name=carol +nameApproved=true",
                 lastAuditEntry().detail());
         joinServer(operator, 1);
         machine.commit(operator, new Command.RenameNode(FIRST, new NodeName("db")));

@@ -137,7 +137,9 @@ final class ReportEnricher {
                         .anyMatch(address -> node.addresses().contains(address) || routeLength(node, address) >= 0);
     }
 
-    /** Returns false for a node that the policy keeps away from the reporter, which must not spend that node's share. */
+    /**
+     * Returns false for a node that the policy keeps away from the reporter, which must not spend that node's share.
+     */
     private boolean isPossibleSource(FlowReport.Host host) {
         String initiator = initiator(party(host));
         if (reporter.isRouter()

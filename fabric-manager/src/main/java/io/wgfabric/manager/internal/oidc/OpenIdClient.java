@@ -304,8 +304,8 @@ public final class OpenIdClient {
             warnings.add("the CLI cannot sign in; enable the device authorization flow at the provider");
         }
         if (!provider.scopes().contains("offline_access") && !requestsOfflineAccessByParameter()) {
-            warnings.add(
-                    "users' nodes and credentials may lose access when their browser session at the provider ends; add offline_access to signIn.scopes");
+            warnings.add("users' nodes and credentials may lose access when their browser session at"
+                    + " the provider ends; add offline_access to signIn.scopes");
         }
         Scope supported = metadata.getScopes();
         provider.scopes().stream()

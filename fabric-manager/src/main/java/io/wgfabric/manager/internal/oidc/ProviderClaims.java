@@ -39,8 +39,8 @@ public final class ProviderClaims {
     }
 
     /**
-     * Returns whether the provider vouches for a name: it is the user's verified email address, or a user name that users cannot
-     * choose. A display name never counts.
+     * Returns whether the provider vouches for a name: it is the user's verified email address, or a user name that
+     * users cannot choose. A display name never counts.
      */
     public boolean vouchesFor(String name, boolean trustUserNames) {
         return (hasVerifiedEmail() && name.equals(claims.path("email").asString("")))
@@ -67,7 +67,9 @@ public final class ProviderClaims {
         return claims.has(claim) ? claims.path(claim) : nested;
     }
 
-    /** Returns the groups in a claim, which must be a string, a list of strings, or an object whose keys are the groups. */
+    /**
+     * Returns the groups in a claim, which must be a string, a list of strings, or an object whose keys are the groups.
+     */
     public List<String> groups(String claim) throws SignInRejectedException {
         if (!has(claim)) {
             throw new SignInRejectedException(explainMissing(claim), SignInRejectedException.NO_GROUPS);

@@ -32,7 +32,10 @@ public final class SignInRejectedException extends IOException {
         return code;
     }
 
-    /** Returns whether the provider itself has refused the grant or the user, as opposed to an answer that fails verification. */
+    /**
+     * Returns whether the provider itself has refused the grant or the user, as opposed to an answer that fails
+     * verification.
+     */
     public boolean isRefusal() {
         return refusal;
     }

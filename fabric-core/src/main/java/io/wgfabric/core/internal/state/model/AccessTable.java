@@ -68,8 +68,8 @@ public record AccessTable(
     }
 
     /**
-     * Returns why a secret that users have created does not work, or null if it does. Each of them may have kept a copy, so
-     * it must not grant what they have lost.
+     * Returns why a secret that users have created does not work, or null if it does. Each of them may have kept a
+     * copy, so it must not grant what they have lost.
      *
      * @param role the role that the secret stands for
      */

@@ -283,7 +283,10 @@ public final class AuthFilter {
         }
     }
 
-    /** Limits the requests that add an audit entry although they need no write permission; admins and managers are exempt. */
+    /**
+     * Limits the requests that add an audit entry although they need no write permission; admins and managers are
+     * exempt.
+     */
     public void rateLimitAudited(ApiCallerIdentity caller) {
         if (caller instanceof ApiCallerIdentity.ApiUser user
                 && user.role() != OperatorRole.ADMIN

@@ -37,11 +37,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Signs users in with the cluster's OpenID Connect provider, and authenticates their sessions. The managers run the device
- * authorization flow (RFC 8628) on behalf of the CLI, which therefore needs neither the client secret nor a connection to the provider.
+ * Signs users in with the cluster's OpenID Connect provider, and authenticates their sessions. The managers run the
+ * device authorization flow (RFC 8628) on behalf of the CLI, which therefore needs neither the client secret nor a
+ * connection to the provider.
  *
- * <p>No method blocks. Anyone can attempt a sign-in, so the requests to the provider have threads of their own, and each source
- * address has a share of them. Thread-safe.
+ * <p>No method blocks. Anyone can attempt a sign-in, so the requests to the provider have threads of their own, and
+ * each source address has a share of them. Thread-safe.
  */
 public final class OidcAuthenticator implements AutoCloseable {
     static final SealedTokenType<UserSessions.Session> SESSION =
@@ -126,7 +127,10 @@ public final class OidcAuthenticator implements AutoCloseable {
                         rateLimited("too many sign-in attempts from your address; retry later"));
     }
 
-    /** Runs a step that polls for a device code. A poll that comes too early gets {@code pending}, and the provider is not asked. */
+    /**
+     * Runs a step that polls for a device code. A poll that comes too early gets {@code pending}, and the provider is
+     * not asked.
+     */
     <T> CompletableFuture<T> pollStep(String remoteAddress, DeviceGrant grant, T pending, Step<RelyingParty, T> step) {
         return pollLimiter.tryAcquire(grant.verifier()) && sourcePollLimiter.tryAcquire(remoteAddress)
                 ? orProblem(offload(signInQuota, remoteAddress, step))

@@ -10,8 +10,8 @@ import java.util.Optional;
 import tools.jackson.core.JacksonException;
 
 /**
- * A kind of token in which a client holds its own sign-in state. The state is encrypted and authenticated, so every manager
- * can continue the session without storing it, and the provider's tokens are of no use elsewhere.
+ * A kind of token in which a client holds its own sign-in state. The state is encrypted and authenticated, so every
+ * manager can continue the session without storing it, and the provider's tokens are of no use elsewhere.
  */
 record SealedTokenType<T>(String prefix, Class<T> type) {
     String seal(SecretCipher cipher, IdentityProvider provider, T content) {

@@ -33,9 +33,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks the identity provider whether the users still exist, and in which groups. Providers announce neither, so only a refresh
- * reveals it. Only the Raft leader refreshes, because a provider may accept each refresh token only once. {@link ProviderAccount}
- * decides what a result means.
+ * Asks the identity provider whether the users still exist, and in which groups. Providers announce neither, so only a
+ * refresh reveals it. Only the Raft leader refreshes, because a provider may accept each refresh token only once.
+ * {@link ProviderAccount} decides what a result means.
  */
 public final class UserRecheckController implements AutoCloseable {
     private static final System.Logger LOGGER = System.getLogger(UserRecheckController.class.getName());
@@ -52,7 +52,10 @@ public final class UserRecheckController implements AutoCloseable {
             Executors.newSingleThreadScheduledExecutor(OidcAuthenticator.THREADS);
     private final ExecutorService requests = Executors.newFixedThreadPool(CONCURRENT_CHECKS, OidcAuthenticator.THREADS);
 
-    /** The results that are not committed yet. They may hold rotated tokens, so they are retried even after a loss of leadership. */
+    /**
+     * The results that are not committed yet. They may hold rotated tokens, so they are retried even after a loss of
+     * leadership.
+     */
     private final Queue<UserCheck> unstored = new ConcurrentLinkedQueue<>();
 
     private volatile @Nullable String failure;

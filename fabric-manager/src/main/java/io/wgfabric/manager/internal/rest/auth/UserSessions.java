@@ -35,8 +35,9 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records sign-ins, and resolves the sessions that they open. A session only names a user. Its role comes from the user's record,
- * which {@link UserRecheckController} keeps current, so sessions never contact the provider. Thread-safe.
+ * Records sign-ins, and resolves the sessions that they open. A session only names a user. Its role comes from the
+ * user's record, which {@link UserRecheckController} keeps current, so sessions never contact the provider.
+ * Thread-safe.
  */
 final class UserSessions {
     /** The maximum burst of sign-ins per user. Each is an entry in the audit log. */
@@ -74,7 +75,8 @@ final class UserSessions {
     }
 
     /**
-     * Verifies the tokens of a sign-in and stores its refresh token, which only the Raft leader uses from now on. Blocks.
+     * Verifies the tokens of a sign-in and stores its refresh token, which only the Raft leader uses from now on.
+     * Blocks.
      *
      * @param nonce null in the device flow
      */

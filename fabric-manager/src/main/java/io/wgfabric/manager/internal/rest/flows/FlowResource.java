@@ -30,7 +30,9 @@ import org.jspecify.annotations.Nullable;
 
 /** REST endpoints for flow logs. */
 public final class FlowResource {
-    /** The maximum burst of entries from a node that forwards for no other. Its agent sends the rest with later windows. */
+    /**
+     * The maximum burst of entries from a node that forwards for no other. Its agent sends the rest with later windows.
+     */
     private static final int ENTRY_BURST = 2_000;
 
     private static final int ENTRIES_PER_SECOND = 100;

@@ -279,8 +279,8 @@ public final class ApiRequests {
      * @param groups the groups whose members may own nodes
      * @param maxPerUser how many nodes each of them may own; defaults to 10
      * @param expirySeconds how long a node has access after its owner has signed in for it; defaults to 30 days
-     * @param trustNames whether users cannot choose their user names at the provider, so that the names need no approval;
-     *     defaults to false
+     * @param trustNames whether users cannot choose their user names at the provider, so that the names need no
+     *     approval; defaults to false
      * @param deviceFlow whether users may also approve a node with a code on the provider's page; defaults to true
      */
     public record UserNodeSettings(
