@@ -54,7 +54,7 @@ public enum MessageCode {
             + " signIn.maxUnconfirmed allows; sign in again, or wait until the provider is back"),
     USER_CHECKS_FAILING("the identity provider does not confirm the user; access ends at %s"),
     USER_IN_GRACE_PERIOD("access ends at %s unless the user signs in again"),
-    ADMIN_NOT_CONFIRMED("user %s is unconfirmed, which suspends admin rights; see 'fabric user list'"),
+    USER_IS_UNCONFIRMED("user %s is unconfirmed; see 'fabric user list'"),
     USER_ACCOUNT_REPLACED(
             "this account no longer belongs to user %s, who was linked to another one; sign in with that"),
     USER_LACKS_ROLE("user %s no longer has the role %s"),

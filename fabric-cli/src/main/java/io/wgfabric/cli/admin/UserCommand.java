@@ -11,6 +11,7 @@ import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.support.AbstractApiCommand;
 import io.wgfabric.cli.support.LazySubcommands;
+import io.wgfabric.manager.client.ManagerResponse;
 import io.wgfabric.manager.internal.client.RestFabricClient;
 import io.wgfabric.manager.internal.rest.messages.ApiResponses.SessionInfo;
 import io.wgfabric.manager.internal.rest.messages.OperatorInfo;
@@ -85,6 +86,21 @@ public final class UserCommand {
     abstract static class SingleUserCommand extends AbstractApiCommand {
         @Parameters(index = "0", paramLabel = "USER", description = "User name or ID.")
         String user = "";
+
+        /** If a name is taken, the later user gets a suffix, and may be the person whom the operator means. */
+        final void warnAboutNamesakes(RestFabricClient api, UserInfo target, String action) {
+            tryRead("the list of users", () -> api.listUsers().value()).orElse(List.of()).stream()
+                    .filter(other -> other.status() != UserInfo.Status.REMOVED
+                            && !other.id().equals(target.id()))
+                    .filter(other -> withoutSuffix(other).equals(withoutSuffix(target)))
+                    .forEach(other -> printer.progress("Warning: the user " + other.name()
+                            + " may be the same person, and is not " + action + ". Check with: fabric user show "
+                            + other.id()));
+        }
+
+        private static String withoutSuffix(UserInfo info) {
+            return info.name().replaceFirst("-[0-9a-f]{8}$", "");
+        }
     }
 
     @Command(
@@ -132,12 +148,14 @@ public final class UserCommand {
         @Override
         protected void run() throws IOException {
             RestFabricClient api = client.api();
+            ManagerResponse<UserInfo> suspended = api.suspendUser(user, reason);
             printer.print(
-                    api.suspendUser(user, reason),
-                    info -> "Suspended user " + info.name() + ", who owns " + pluralize(info.nodes(), "node")
-                            + ". Join rules and temporary tags that the user has set stay in "
-                            + "effect.\nTo undo this, run: fabric user resume "
-                            + info.name() + "\n");
+                    suspended,
+                    info -> "Suspended user " + info.name() + " (subject " + info.subject() + "), who owns "
+                            + pluralize(info.nodes(), "node") + ".\n"
+                            + "Servers that the user has admitted, join rules and temporary tags stay in effect.\n"
+                            + "To undo this, run: fabric user resume " + info.name() + "\n");
+            warnAboutNamesakes(api, suspended.value(), "suspended");
             rollout.report(api, printer);
         }
     }
@@ -208,7 +226,7 @@ public final class UserCommand {
             }
             tryRead("the list of credentials", () -> api.listOperators().value())
                     .ifPresent(operators -> warnAboutCredentials(operators, plan));
-            warnAboutNamesakes(api, plan.user());
+            warnAboutNamesakes(api, plan.user(), "removed");
             boolean revokesCaller = revokesCaller(api, plan);
             if (revokesCaller) {
                 printer.progress("Warning: this revokes the credential that you are using. Root on a manager can"
@@ -235,21 +253,6 @@ public final class UserCommand {
                     .map(SessionInfo::operator)
                     .filter(id -> plan.items().stream().map(AccessItem::id).anyMatch(id.text()::equals))
                     .isPresent();
-        }
-
-        /** One person can be both a local user and a user of the provider. The later name then has a suffix. */
-        private void warnAboutNamesakes(RestFabricClient api, UserInfo target) {
-            tryRead("the list of users", () -> api.listUsers().value()).orElse(List.of()).stream()
-                    .filter(other -> other.status() != UserInfo.Status.REMOVED
-                            && !other.id().equals(target.id()))
-                    .filter(other -> withoutSuffix(other).equals(withoutSuffix(target)))
-                    .forEach(other -> printer.progress("Warning: the user " + other.name()
-                            + " may be the same person, and is not removed. Check with: fabric user show "
-                            + other.id()));
-        }
-
-        private static String withoutSuffix(UserInfo info) {
-            return info.name().replaceFirst("-[0-9a-f]{8}$", "");
         }
 
         private void warnAboutCredentials(List<OperatorInfo> operators, UserDetails plan) {

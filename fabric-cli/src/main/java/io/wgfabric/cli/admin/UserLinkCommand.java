@@ -2,6 +2,7 @@ package io.wgfabric.cli.admin;
 
 import static io.wgfabric.cli.output.CountFormat.pluralize;
 
+import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.UserInfo;
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.support.AbstractApiCommand;
@@ -23,7 +24,7 @@ import picocli.CommandLine.Parameters;
         description = {
             "Move users to other accounts at an identity provider. They keep their names, nodes and credentials.",
             "Each must sign in within signIn.maxUnconfirmed to keep access. If the account has signed in already, the"
-                    + " two users become one."
+                    + " two users become one, which needs --merge."
         },
         footer = {
             "  fabric user link alice --subject 00u1a2b3c4",
@@ -52,6 +53,11 @@ final class UserLinkCommand extends AbstractApiCommand {
             description = "The provider's ID for the account (the claim 'sub'). Default: unchanged.")
     private @Nullable String subject;
 
+    @Option(
+            names = "--merge",
+            description = "If the account already has a user, make the two users one. This cannot be undone.")
+    private boolean merge;
+
     @Override
     protected void run() throws IOException {
         if ((user == null) == (fromIssuer == null) || (fromIssuer != null && subject != null)) {
@@ -67,6 +73,7 @@ final class UserLinkCommand extends AbstractApiCommand {
         if (subject == null && (found.issuer() == null || found.issuer().equals(target))) {
             throw new IllegalArgumentException("specify the account of user " + found.name() + " with --subject");
         }
+        requireNoMerge(api.listUsers().value(), found, target, Objects.requireNonNullElse(subject, found.subject()));
         printer.print(
                 api.linkUser(user, target, Objects.requireNonNullElse(subject, found.subject())),
                 UserLinkCommand::format);
@@ -84,7 +91,8 @@ final class UserLinkCommand extends AbstractApiCommand {
      * left.
      */
     private void linkAll(RestFabricClient api, String target) throws IOException {
-        List<UserInfo> users = api.listUsers().value().stream()
+        List<UserInfo> all = api.listUsers().value();
+        List<UserInfo> users = all.stream()
                 .filter(each -> Objects.equals(each.issuer(), fromIssuer))
                 .toList();
         if (users.isEmpty() || target.equals(fromIssuer)) {
@@ -93,6 +101,7 @@ final class UserLinkCommand extends AbstractApiCommand {
                             ? "no user has the issuer " + fromIssuer + "; see 'fabric user list'"
                             : "specify the new issuer with --issuer");
         }
+        users.forEach(each -> requireNoMerge(all, each, target, each.subject()));
         List<UserInfo> linked = new ArrayList<>();
         for (UserInfo each : TableCellFormatter.sortedByName(users, UserInfo::name)) {
             UserInfo result = api.linkUser(each.id(), target, each.subject()).value();
@@ -100,6 +109,17 @@ final class UserLinkCommand extends AbstractApiCommand {
             linked.add(result);
         }
         printer.printValue(linked, () -> "Linked " + pluralize(linked.size(), "user") + " to " + target + ".\n");
+    }
+
+    private void requireNoMerge(List<UserInfo> all, UserInfo source, String newIssuer, String newSubject) {
+        String id = Actor.User.idOf(newIssuer, newSubject);
+        for (UserInfo other : all) {
+            if (!merge && other.id().equals(id) && !id.equals(source.id())) {
+                throw new IllegalArgumentException("the subject " + newSubject + " belongs to the user " + other.name()
+                        + ", who owns " + pluralize(other.nodes(), "node") + "; if that is the same person as "
+                        + source.name() + ", add --merge");
+            }
+        }
     }
 
     private static String format(UserInfo user) {

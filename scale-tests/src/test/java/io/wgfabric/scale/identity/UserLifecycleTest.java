@@ -192,7 +192,7 @@ final class UserLifecycleTest {
         String rule = "joinRules: [{name: ci, issuer: \"https://ci.example.net\", "
                 + "audience: fabric, tags: [ci], claims: {sub: \"%s\"}}]";
 
-        for (String subject : List.of("repo:*", "repo:acme*", "repo:*/shop:*")) {
+        for (String subject : List.of("repo:*", "repo:acme*", "repo:*/shop:*", "https://git.example.net/*")) {
             assertContains("must name your organization", hosts.fail(apply(rule.formatted(subject))));
         }
         hosts.run(apply(rule.formatted("repo:acme/*")));
@@ -284,6 +284,8 @@ final class UserLifecycleTest {
         account("GET", "");
         hosts.run("m1$ fabric node set-owner laptop bob@example.net");
         hosts.until(PING);
+
+        assertContains("add --merge", hosts.fail("m1$ fabric user link bob@example.net --subject alice"));
     }
 
     @Test

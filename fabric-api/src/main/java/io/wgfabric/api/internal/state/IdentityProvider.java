@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  *     one
  * @param recheck how often an account is revalidated, from 5 seconds to 1 hour; an account that is disabled at the
  *     provider loses access within this time
- * @param maxUnconfirmed how long a user's nodes, credentials and tokens keep their access while the rechecks fail, from
+ * @param maxUnconfirmed how long a user's nodes keep their access while the rechecks fail, from
  *     5 seconds to 30 days
  * @param ca the PEM certificates that the provider's TLS certificate must chain to, at most 16 KiB; null for the Java
  *     trust store

@@ -38,7 +38,7 @@ public record JoinRule(
      * is the type of the subject, and the second is the customer. A UUID in braces identifies a customer by itself.
      */
     private static final Pattern RESTRICTED_SUBJECT =
-            Pattern.compile("[^*]+|(([^*:/]++[:/]++){2}|\\{[0-9a-f-]{36}}:).*");
+            Pattern.compile("[^*]+|(https?://)?+(([^*:/]++[:/]++){2}|\\{[0-9a-f-]{36}}:).*");
 
     private static final int MAX_CLAIMS = 16;
     private static final int MAX_DOCUMENT_LENGTH = 16 << 10;

@@ -167,7 +167,7 @@ final class UserAccountHandler {
             String name = user.removed() != null ? user.name() : target.name();
             return rejected(user.id(), Reason.NOT_ALLOWED, MessageCode.USER_IS_REMOVED, name, name);
         } else {
-            linked = linked.withAccount(target.account())
+            linked = linked.withAccount(accountOf(tx, target).withSignedOut(tx.revision))
                     .withGroups(target.groups())
                     .withSuspension(user.suspension() != null ? user.suspension() : target.suspension());
         }

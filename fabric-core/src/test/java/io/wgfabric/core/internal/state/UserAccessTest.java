@@ -16,7 +16,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.state.OperatorId;
 import io.wgfabric.api.internal.state.ProviderAccount.CheckResult;
@@ -143,16 +142,19 @@ class UserAccessTest extends AccessTestBase {
     }
 
     @Test
-    void onlyAdminRightsEndWithTheFirstFailedCheck() {
-        Actor admin = createCredentialAsAlice();
-        Actor operator = create(admin, credential(4, OperatorRole.OPERATOR, null), null, null);
-        machine.commit(admin, machine.createToken(1, NodeRole.MGMT, 1));
+    void credentialsAndTokensStopAtTheFirstFailedCheck() {
+        Actor created = createCredentialAsAlice();
+        Actor owned = create(ADMIN, credential(4, OperatorRole.OPERATOR, null), "alice", null);
+        machine.commit(owned, createOwnedToken(1, null, null));
 
         checkAt(Duration.ZERO, CheckResult.FAILED);
 
-        assertRejects(Reason.NOT_ALLOWED, admin, setJoinRule("backdoor"));
-        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.joinManager(TokenId.of(1), 1)));
-        joinServer(operator, 2);
+        assertRejects(Reason.NOT_ALLOWED, created, setJoinRule("backdoor"));
+        assertRejects(Reason.NOT_ALLOWED, owned, createOwnedToken(2, null, null));
+        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.join(TokenId.of(1), 1)));
+
+        checkAt(Duration.ZERO, CheckResult.CONFIRMED);
+        machine.join(TokenId.of(1), 1).orThrow();
     }
 
     @Test

@@ -12,7 +12,6 @@ import io.wgfabric.api.node.TagGrant;
 import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.api.security.Provenance;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -58,7 +57,7 @@ public record AccessTable(
     /** Returns why a credential does not work, or null if the users on whom it depends have access. */
     public @Nullable Message credentialProblem(Operator operator, @Nullable IdentityProvider provider) {
         User owner = operator.owner() == null ? null : users.get(operator.owner());
-        Message problem = owner == null ? null : owner.accountProblem(provider);
+        Message problem = owner == null ? null : secretProblem(owner, provider);
         if (problem == null && operator.provenance() != null) {
             problem = creatorProblem(operator.provenance(), operator.role(), provider);
         }
@@ -77,23 +76,23 @@ public record AccessTable(
             Provenance provenance, OperatorRole role, @Nullable IdentityProvider provider) {
         for (String id : provenance.users()) {
             User user = users.get(id);
-            Message problem = user == null ? null : user.accountProblem(provider);
+            Message problem = user == null ? null : secretProblem(user, provider);
             if (problem != null) {
                 return problem;
             }
-            if (user == null || !id.equals(provenance.signedInUser())) {
-                continue;
-            }
-            if (!user.hasRole(provider, role)) {
+            if (user != null && id.equals(provenance.signedInUser()) && !user.hasRole(provider, role)) {
                 return MessageCode.USER_LACKS_ROLE.with(user.name(), role.text());
-            }
-            // An admin could use the time without confirmation to make the access permanent.
-            if (role == OperatorRole.ADMIN
-                    && Objects.requireNonNull(user.account()).state() != ProviderAccount.State.CONFIRMED) {
-                return MessageCode.ADMIN_NOT_CONFIRMED.with(user.name());
             }
         }
         return null;
+    }
+
+    /** Unlike a node, a secret does not outlast a failed check, because it could make the user's access permanent. */
+    private static @Nullable Message secretProblem(User user, @Nullable IdentityProvider provider) {
+        Message problem = user.accountProblem(provider);
+        return problem == null && user.account() != null && user.account().state() != ProviderAccount.State.CONFIRMED
+                ? MessageCode.USER_IS_UNCONFIRMED.with(user.name())
+                : problem;
     }
 
     /** Returns the table with the user added, replacing any user with the same ID. */
