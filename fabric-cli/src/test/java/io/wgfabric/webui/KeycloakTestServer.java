@@ -19,8 +19,8 @@ import java.util.Objects;
 import tools.jackson.databind.JsonNode;
 
 /**
- * A real Keycloak server on loopback, unpacked by the {@code keycloak} Maven profile. The realms {@code staff} and
- * {@code others} have the same users. The confidential client gets groups only from the UserInfo endpoint.
+ * A real Keycloak server on loopback, unpacked by the {@code keycloak} Maven profile. Its realm is {@code staff}.
+ * The confidential client gets groups only from the UserInfo endpoint.
  */
 final class KeycloakTestServer extends IdentityProviderProcess {
     private static final String REALM_TEMPLATE = """
@@ -51,21 +51,19 @@ final class KeycloakTestServer extends IdentityProviderProcess {
                 Path.of(Objects.requireNonNull(System.getProperty("keycloak.home"), "this test requires -Pkeycloak"));
         String uris = Json.mapper().writeValueAsString(redirectUris);
         Path imports = Files.createDirectories(home.resolve("data/import"));
-        for (String realm : List.of("staff", "others")) {
-            Files.writeString(
-                    imports.resolve(realm + "-realm.json"),
-                    REALM_TEMPLATE.formatted(
-                            realm,
-                            TOKEN_LIFETIME.toSeconds(),
-                            USER_TEMPLATE.formatted(realm, "dave", "\"network\""),
-                            USER_TEMPLATE.formatted(realm, "alice", "\"network\""),
-                            USER_TEMPLATE.formatted(realm, "bob", "\"developers\""),
-                            USER_TEMPLATE.formatted(realm, "carol", ""),
-                            USER_TEMPLATE.formatted(realm, "erin", "\"employees\", \"developers\""),
-                            USER_TEMPLATE.formatted(realm, "frank", "\"employees\", \"developers\""),
-                            CLIENT_TEMPLATE.formatted(PUBLIC_CLIENT, true, "", uris),
-                            CLIENT_TEMPLATE.formatted(CONFIDENTIAL_CLIENT, false, SECRET, uris)));
-        }
+        Files.writeString(
+                imports.resolve("staff-realm.json"),
+                REALM_TEMPLATE.formatted(
+                        "staff",
+                        TOKEN_LIFETIME.toSeconds(),
+                        USER_TEMPLATE.formatted("staff", "dave", "\"network\""),
+                        USER_TEMPLATE.formatted("staff", "alice", "\"network\""),
+                        USER_TEMPLATE.formatted("staff", "bob", "\"developers\""),
+                        USER_TEMPLATE.formatted("staff", "carol", ""),
+                        USER_TEMPLATE.formatted("staff", "erin", "\"employees\", \"developers\""),
+                        USER_TEMPLATE.formatted("staff", "frank", "\"employees\", \"developers\""),
+                        CLIENT_TEMPLATE.formatted(PUBLIC_CLIENT, true, "", uris),
+                        CLIENT_TEMPLATE.formatted(CONFIDENTIAL_CLIENT, false, SECRET, uris)));
         ProcessBuilder builder = new ProcessBuilder(
                 "sh",
                 home.resolve("bin/kc.sh").toString(),
@@ -118,8 +116,8 @@ final class KeycloakTestServer extends IdentityProviderProcess {
         return baseUrl + "/realms/" + realm;
     }
 
-    String idToken(TestPki pki, String realm, String client, String user) throws IOException, InterruptedException {
-        return requestTokens(pki, realm, client, user).path("id_token").asString();
+    String idToken(TestPki pki, String client, String user) throws IOException, InterruptedException {
+        return requestTokens(pki, "staff", client, user).path("id_token").asString();
     }
 
     private JsonNode requestTokens(TestPki pki, String realm, String client, String user)

@@ -104,6 +104,16 @@ class UserIdentityTest extends SingleSignOnTestBase {
     }
 
     @Test
+    @Tag("slow")
+    void newSigningKeyIsFetchedAndAForeignOneIsRefused() throws Exception {
+        provider.nextIdToken = FakeIdentityProvider.sign(alice(), FakeIdentityProvider.newKey());
+        assertResponse(401, "is not signed", poll(json(startDeviceSignIn())));
+
+        provider.key = FakeIdentityProvider.newKey();
+        assertEquals(200, signInTerminal(alice()).status());
+    }
+
+    @Test
     void withdrawnSigningKeyExpires() throws Exception {
         assertEquals(200, signInTerminal(alice()).status());
 
