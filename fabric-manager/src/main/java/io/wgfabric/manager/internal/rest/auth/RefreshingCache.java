@@ -42,11 +42,6 @@ final class RefreshingCache<T> {
         this.clock = clock;
     }
 
-    /** Returns the last value that was fetched, however old it is. */
-    Optional<T> latest() {
-        return Optional.ofNullable(latest).map(Entry::value);
-    }
-
     /** Returns the cached value if it is recent and usable, and otherwise a new one. Fails with an {@link IOException}. */
     CompletableFuture<T> get(Predicate<T> isUsable) {
         return Optional.ofNullable(latest)

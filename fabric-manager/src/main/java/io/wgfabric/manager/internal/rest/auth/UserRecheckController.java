@@ -215,6 +215,7 @@ public final class UserRecheckController implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        requests.shutdownNow();
+        // The queued checks do nothing now, but the timer thread waits for them.
+        requests.shutdownNow().forEach(Runnable::run);
     }
 }
