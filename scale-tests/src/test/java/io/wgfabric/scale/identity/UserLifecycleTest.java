@@ -146,6 +146,8 @@ final class UserLifecycleTest {
 
     @Test
     void jwtOfAGitLabJobIsNoCredential() {
+        // The age of the JWT must not be the reason for the refusal.
+        hosts.run(apply(signIn(ISSUER, "", "").replace("recheckSeconds: 5", "recheckSeconds: 300")));
         person("alice", "admins");
 
         String response = hosts.run("desk$ curl -sk -H 'Authorization: Bearer " + provider("job-jwt") + "' " + API
