@@ -78,7 +78,7 @@ final class IdentityOperationGenerator {
             // Replacing the second rule must not affect the tokens of the first.
             return new SetJoinRules(id, List.of(rule("job"), rule(id)));
         }
-        String workload = "job:" + number / OPERATIONS_PER_WORKLOAD;
+        String workload = "ci:job:" + number / OPERATIONS_PER_WORKLOAD;
         CreatedToken token = recorder.tokensByWorkload.get(workload);
         return token == null || random.nextBoolean()
                 ? new ExchangeJwt(id, workload, sign(workload))
@@ -88,7 +88,7 @@ final class IdentityOperationGenerator {
     private JoinRule rule(String name) {
         String jwks = new JsonWebKeySet(new EllipticCurveJsonWebKey((ECPublicKey) keys.getPublic())).toJson();
         return new JoinRule(
-                name, ISSUER, AUDIENCE, Map.of("sub", name + ":*"), new TreeSet<>(Set.of(name)), jwks, null);
+                name, ISSUER, AUDIENCE, Map.of("sub", "ci:" + name + ":*"), new TreeSet<>(Set.of(name)), jwks, null);
     }
 
     /** ECDSA is randomized, so each replay has the same claims and another valid signature. */
