@@ -54,7 +54,7 @@ final class ReportEnricher {
     private final @Nullable AccessPolicy policy;
     private final Map<FlowReport.Host, Party> parties = new HashMap<>();
     private final Map<Party, String> texts = new HashMap<>();
-    private final Map<Cluster, NodeVisibility> visibilities = new IdentityHashMap<>();
+    private final IdentityHashMap<Cluster, NodeVisibility> visibilities = new IdentityHashMap<>();
     private int stringBytes;
 
     ReportEnricher(Node reporter, FlowReport report, Instant received, StateHistory history, FabricStateView current) {
