@@ -8,6 +8,7 @@ import io.wgfabric.api.internal.state.ProviderAccount;
 import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.node.NodeOwner;
 import io.wgfabric.protocol.internal.wire.HeartbeatResponse.SignInStatus;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -23,6 +24,7 @@ public final class SignInExpiry {
             return Optional.empty();
         }
         Instant expires = owner.expires();
+        Duration warning = provider.nodes().warningPeriod();
         return view.user(owner.id())
                 .map(User::account)
                 .filter(ProviderAccount::isInGracePeriod)
@@ -30,8 +32,6 @@ public final class SignInExpiry {
                 .filter(expires::isAfter)
                 .map(deadline -> new SignInStatus(owner.name(), deadline, true))
                 .or(() -> Optional.of(new SignInStatus(
-                        owner.name(),
-                        expires,
-                        now.plus(provider.nodes().warningPeriod()).isAfter(expires))));
+                        owner.name(), expires, now.plus(warning).isAfter(expires))));
     }
 }
