@@ -195,7 +195,7 @@ public final class CommandRegistry {
                     "set-time/1",
                     SetTime.class,
                     c -> admins("time"),
-                    (tx, envelope, c) -> ClusterTimeResetHandler.set(tx, envelope)),
+                    (tx, envelope, c) -> ClusterLifecycleHandler.setTime(tx, envelope)),
             define("renew-node/1", RenewNode.class, c -> operators(c.node()), NodeCommandHandler::renew),
             define("renew-device/1", RenewDevice.class, c -> operators(c.device()), NodeCommandHandler::renewDevice),
             define("rename-node/1", RenameNode.class, c -> operators(c.node()), NodeCommandHandler::rename),
@@ -277,11 +277,7 @@ public final class CommandRegistry {
                     InternalCommand.EnrollNode.class,
                     c -> system(c.token()),
                     EnrollmentHandler::enrollNode),
-            define(
-                    "sign-in-user/1",
-                    InternalCommand.SignInUser.class,
-                    c -> system(c.user()),
-                    UserAccountHandler::signIn),
+            define("sign-in-user/1", InternalCommand.SignInUser.class, c -> system(c.user()), UserHandler::signIn),
             define(
                     "renew-sign-in/1",
                     InternalCommand.RenewSignIn.class,
@@ -292,14 +288,10 @@ public final class CommandRegistry {
                     InternalCommand.ExpireSignIn.class,
                     c -> system(c.node()),
                     NodeOwnerHandler::expireSignIn),
-            define(
-                    "recheck-users/1",
-                    InternalCommand.RecheckUsers.class,
-                    c -> system("users"),
-                    UserAccountHandler::recheck),
+            define("recheck-users/1", InternalCommand.RecheckUsers.class, c -> system("users"), UserHandler::recheck),
             define("suspend-user/1", Command.SuspendUser.class, c -> admins(c.user()), UserHandler::suspend),
             define("resume-user/1", Command.ResumeUser.class, c -> admins(c.user()), UserHandler::resume),
-            define("link-user/1", Command.LinkUser.class, c -> admins(c.user()), UserAccountHandler::link),
+            define("link-user/1", Command.LinkUser.class, c -> admins(c.user()), UserHandler::link),
             // An operator could otherwise give a node of their own the access of any user.
             define("set-node-owner/1", Command.SetNodeOwner.class, c -> admins(c.node()), NodeOwnerHandler::setOwner),
             define(

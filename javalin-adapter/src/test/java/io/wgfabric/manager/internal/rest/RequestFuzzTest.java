@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.User;
 import io.wgfabric.core.internal.command.Command;
 import java.util.ArrayList;
 import java.util.List;
@@ -146,10 +147,15 @@ class RequestFuzzTest {
         assertEquals(List.copyOf(before.nodes()), List.copyOf(after.nodes()), description);
         assertEquals(List.copyOf(before.tokens()), List.copyOf(after.tokens()), description);
         assertEquals(List.copyOf(before.operators()), List.copyOf(after.operators()), description);
-        assertEquals(List.copyOf(before.users()), List.copyOf(after.users()), description);
+        assertEquals(usersOf(before), usersOf(after), description);
         assertEquals(before.joinRules(), after.joinRules(), description);
         assertEquals(before.pools(), after.pools(), description);
         assertEquals(before.cluster(), after.cluster(), description);
         assertEquals(before.sealedSecrets(), after.sealedSecrets(), description);
+    }
+
+    /** Omits the accounts, which the leader's rechecks change in the background. */
+    private static List<User> usersOf(FabricStateView view) {
+        return view.users().stream().map(user -> user.withAccount(null)).toList();
     }
 }
