@@ -362,26 +362,36 @@ tests:
       - eval_time: 8m
         alertname: FabricNodeDown
         exp_alerts: []
-  - name: 'FabricNodesOffline'
+  - name: 'FabricMassFailure replaces the alerts for each peer'
     interval: 1m
     input_series:
-      - series: 'fabric_nodes{instance="m1",job="fabric",status="offline"}'
-        values: '0 20x6 0x6'
-      - series: 'fabric_nodes{instance="m1",job="fabric",status="online"}'
-        values: '100 80x6 100x6'
-      - series: 'fabric_nodes{instance="isolated",job="fabric",status="offline"}'
-        values: '100x13'
+      - series: 'fabric_mass_failure{instance="m1",job="fabric"}'
+        values: '0 1x6 0x7'
+      - series: 'fabric_mass_failure{instance="m2",job="fabric"}'
+        values: '1x15'
+      - series: 'fabric_node_up{instance="m1",job="fabric",node="web-1",functions="peer"}'
+        values: '1 0x14'
     alert_rule_test:
       - eval_time: 7m
-        alertname: FabricNodesOffline
+        alertname: FabricMassFailure
         exp_alerts:
           - exp_labels: {job: fabric, severity: warning}
             exp_annotations:
-              summary: '20% of the nodes are offline'
+              summary: 'More than a fifth of the nodes are offline'
               runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#node-down'
-      - eval_time: 9m
-        alertname: FabricNodesOffline
+      - eval_time: 7m
+        alertname: FabricNodeDown
         exp_alerts: []
+      - eval_time: 9m
+        alertname: FabricMassFailure
+        exp_alerts: []
+      - eval_time: 14m
+        alertname: FabricNodeDown
+        exp_alerts:
+          - exp_labels: {job: fabric, node: web-1, functions: peer, severity: warning}
+            exp_annotations:
+              summary: 'Node web-1 is down'
+              runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#node-down'
   - name: 'FabricTunnelDown'
     interval: 1m
     input_series:

@@ -18,6 +18,9 @@ groups:
           max by (job, node, functions)
           (fabric_node_up unless on (job, instance) instance:fabric_raft_leader_known:isolated)
 
+      - record: job:fabric_mass_failure:min
+        expr: min by (job) (fabric_mass_failure unless on (job, instance) instance:fabric_raft_leader_known:isolated)
+
       # The netmap alerts do not use this rule: a compromised manager could isolate the one that detects it.
       - record: node:fabric_node_condition:max
         expr: >-
@@ -148,18 +151,19 @@ groups:
         expr: >-
           node:fabric_node_up:max{functions="peer"} == 0
           unless on (job, node) node:fabric_node_condition:max{condition="tunnel_down"} == 1
+          unless on (job) job:fabric_mass_failure:min == 1
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: 'Node {{ $labels.node }} is down'
           runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#node-down'
 
-      - alert: FabricNodesOffline
-        expr: min by (job) (fabric_nodes{status="offline"} / ignoring (status) sum without (status) (fabric_nodes)) > 0.1
+      - alert: FabricMassFailure
+        expr: job:fabric_mass_failure:min == 1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $value | humanizePercentage }} of the nodes are offline'
+          summary: 'More than a fifth of the nodes are offline'
           runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#node-down'
 
       - alert: FabricTunnelDown

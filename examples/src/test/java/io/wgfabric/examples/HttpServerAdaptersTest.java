@@ -15,6 +15,7 @@ import io.wgfabric.javalin.internal.JettyServerFactory;
 import io.wgfabric.manager.EmbeddedManager;
 import io.wgfabric.manager.http.JdkHttpServerAdapter;
 import io.wgfabric.manager.http.RequestHandler;
+import io.wgfabric.protocol.internal.client.NetmapStreamClient;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.crypto.Certificates;
 import io.wgfabric.protocol.internal.crypto.ClusterTrustManager;
@@ -100,7 +101,7 @@ class HttpServerAdaptersTest {
                 Iterator<String> lines = agent.send("GET", "/v1/watch", "", BodyHandlers.ofLines())
                         .body()
                         .iterator();
-                assertTrue(lines.next().startsWith("{\"timing\""));
+                assertEquals(NetmapStreamClient.KEEPALIVE, lines.next());
                 assertTrue(lines.next().startsWith("{\"netmap\""));
                 FakeJoiningPeer.join(directory, "box-2", token);
                 assertTrue(nextUpdate(lines).contains("box-2"));
@@ -152,7 +153,7 @@ class HttpServerAdaptersTest {
     private static String nextUpdate(Iterator<String> lines) {
         return Stream.generate(lines::next)
                 .limit(30)
-                .filter(line -> !line.startsWith("{\"ping\""))
+                .filter(line -> !line.equals(NetmapStreamClient.KEEPALIVE))
                 .findFirst()
                 .orElseThrow();
     }

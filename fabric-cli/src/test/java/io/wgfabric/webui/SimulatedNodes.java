@@ -7,10 +7,10 @@ import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.api.node.TrafficStats;
 import io.wgfabric.manager.internal.server.TestCluster;
 import io.wgfabric.protocol.internal.BuildVersion;
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
+import io.wgfabric.protocol.internal.wire.Lease;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -52,7 +52,7 @@ final class SimulatedNodes implements AutoCloseable {
         this.root = root;
         this.pairReporter = pairReporter;
         var unused = timer.scheduleWithFixedDelay(
-                this::sendHeartbeats, 0, Timing.DEFAULT.heartbeatInterval().toMillis() / 2, TimeUnit.MILLISECONDS);
+                this::sendHeartbeats, 0, Lease.INITIAL.renewEvery().toMillis() / 4, TimeUnit.MILLISECONDS);
     }
 
     /** Joins a peer and starts sending its heartbeats. */

@@ -37,7 +37,6 @@ import io.wgfabric.core.internal.replica.ReplicatedStateView;
 import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
 import io.wgfabric.core.internal.service.NodeJoinService;
 import io.wgfabric.protocol.internal.FeatureLevels;
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.crypto.Certificates;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
@@ -46,6 +45,7 @@ import io.wgfabric.protocol.internal.netmap.NetmapVerifier;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import io.wgfabric.protocol.internal.wire.JoinRequest;
 import io.wgfabric.protocol.internal.wire.JoinResponse;
+import io.wgfabric.protocol.internal.wire.Lease;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -59,6 +59,8 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the embedded library in one process: tokens, joins, signed netmaps and key rotation. */
 class EmbeddedFabricTest {
+    private static final Duration ROTATION_SKIP_AFTER = Duration.ofMinutes(1);
+
     private static final Actor APPLICATION = Actor.application("test");
 
     @AutoClose
@@ -66,7 +68,7 @@ class EmbeddedFabricTest {
             List.of(Prefix.parse("10.20.0.0/24"), Prefix.parse("fd00:1::/64")), InstantSource.system());
 
     private Instant now = Instant.parse("2026-01-01T00:00:00Z");
-    private final NodePresenceTracker presence = new NodePresenceTracker(() -> now, Timing.DEFAULT);
+    private final NodePresenceTracker presence = new NodePresenceTracker(() -> now);
     private final LeaderControlLoop controller = new LeaderControlLoop(fabric.fabric(), log(), presence, () -> now);
     private int requests;
 
@@ -214,7 +216,7 @@ class EmbeddedFabricTest {
         publish(a, InterfaceSlot.SPARE);
         convergeAndTick(a);
         assertEquals(KeyRotation.Phase.MOVE_OUT, phase(a), "rotation must wait for a node that is only briefly silent");
-        now = now.plus(Timing.DEFAULT.rotationSkipAfter());
+        now = now.plus(ROTATION_SKIP_AFTER);
         convergeAndTick(a);
         assertEquals(KeyRotation.Phase.REKEY_MAIN, phase(a));
     }
@@ -236,7 +238,7 @@ class EmbeddedFabricTest {
         tickAcrossDrainDelay();
         assertEquals(
                 KeyRotation.Phase.MOVE_OUT, phase(a), "rotation must wait for a peer that has only just gone silent");
-        now = now.plus(Timing.DEFAULT.rotationSkipAfter());
+        now = now.plus(ROTATION_SKIP_AFTER);
         presence.recordHeartbeat(a.node().id(), waiting);
         tickAcrossDrainDelay();
         assertEquals(KeyRotation.Phase.REKEY_MAIN, phase(a));
@@ -272,7 +274,7 @@ class EmbeddedFabricTest {
         JoinResponse a = join(request(token(0).text(), "a", "j1"));
         submit(new Command.RotateNodeKey(a.node().id()));
         controller.tick();
-        now = now.plus(Timing.DEFAULT.offlineAfter());
+        now = now.plus(Lease.forCluster(2).ttl());
         controller.tick();
         assertTrue(view().node(a.node().id()).orElseThrow().rotation() == null);
     }
@@ -308,7 +310,7 @@ class EmbeddedFabricTest {
 
     @Test
     void offlineEphemeralNodeIsReplacedOnlyByJoinThatIsAdmitted() {
-        var tracker = new NodePresenceTracker(() -> now, Timing.DEFAULT);
+        var tracker = new NodePresenceTracker(() -> now);
         NodeJoinService admission = new NodeJoinService(
                 fabric.fabric(),
                 fabric.keyring(),
@@ -326,13 +328,16 @@ class EmbeddedFabricTest {
                         .ephemeral(Duration.ofMinutes(5))
                         .build());
         now = tracker.silentSince(join(request(token.text(), "a", "j1")).node().id())
-                .plus(Timing.DEFAULT.offlineAfter());
+                .plus(Lease.forCluster(2).ttl());
 
+        tracker.update(view().nodes());
         JoinResponse replacement = admission
                 .join(request(token.text(), "b", "j2"), "192.0.2.1")
                 .toCompletableFuture()
                 .join();
-        now = tracker.silentSince(replacement.node().id()).plus(Timing.DEFAULT.offlineAfter());
+        now = tracker.silentSince(replacement.node().id())
+                .plus(Lease.forCluster(2).ttl());
+        tracker.update(view().nodes());
         var usedUp = admission
                 .join(request(token.text(), "worker", "j3"), "192.0.2.1")
                 .toCompletableFuture();

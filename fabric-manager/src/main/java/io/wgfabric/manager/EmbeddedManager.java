@@ -164,11 +164,6 @@ public final class EmbeddedManager implements AutoCloseable {
             public Optional<String> callerId(RestRequest request) {
                 return Optional.ofNullable(service).flatMap(current -> current.callerId(request));
             }
-
-            @Override
-            public void reportOverload(boolean shedding) {
-                Optional.ofNullable(service).ifPresent(current -> current.reportOverload(shedding));
-            }
         };
     }
 

@@ -25,7 +25,6 @@ import io.wgfabric.core.internal.manager.PresharedKeyIssuer;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.service.AgentlessDeviceMessages.SetGatewaysRequest;
 import io.wgfabric.core.internal.service.AgentlessDeviceService;
-import io.wgfabric.protocol.internal.Timing;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -77,11 +76,7 @@ final class NodeConfigTest extends InMemoryFabricTestBase {
     void deviceHasNoConfiguration() {
         joinHub();
         var devices = new AgentlessDeviceService(
-                replica,
-                keyring,
-                fabric.rejections(),
-                new NodePresenceTracker(clock, Timing.DEFAULT),
-                view -> sealingKey);
+                replica, keyring, fabric.rejections(), new NodePresenceTracker(clock), view -> sealingKey);
         await(devices.setGateways(
                 SHOP, newRequestId(), new SetGatewaysRequest(List.of("hub"), null, null, null, null)));
         NodeName name = new NodeName("phone");

@@ -55,6 +55,9 @@ public final class ClusterStatusCommand extends AbstractApiCommand {
                 .map(state -> status.nodes().getOrDefault(state, 0) + " " + state)
                 .collect(Collectors.joining(", "));
         appendField(out, "Nodes", status.nodes().getOrDefault("total", 0) + ": " + counts);
+        if (Boolean.TRUE.equals(status.massFailure())) {
+            appendField(out, "Mass failure", "silent nodes are not removed, replaced or skipped for up to an hour");
+        }
         if (status.degradedNodes() > 0) {
             appendField(out, "Degraded", status.degradedNodes() + " of the online nodes; see 'fabric node list'");
         }

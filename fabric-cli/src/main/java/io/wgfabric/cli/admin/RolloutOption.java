@@ -7,16 +7,14 @@ import io.wgfabric.cli.output.Terminal;
 import io.wgfabric.manager.client.FabricClientException;
 import io.wgfabric.manager.internal.client.RestFabricClient;
 import io.wgfabric.manager.internal.rest.messages.ApiResponses.RolloutResponse;
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
+import io.wgfabric.protocol.internal.wire.Lease;
 import java.time.Duration;
 import java.util.Objects;
 import picocli.CommandLine.Option;
 
 /** Waits until the online nodes have applied a change that revokes access, and names those that have not. */
 final class RolloutOption {
-    /** The nodes of a large cluster confirm a change with their second heartbeat, which the managers then share. */
-    private static final Duration TIMEOUT = Timing.DEFAULT.heartbeatInterval().multipliedBy(3);
 
     private static final Duration PROGRESS_DELAY = Duration.ofSeconds(2);
 
@@ -51,7 +49,8 @@ final class RolloutOption {
         long start = System.nanoTime();
         boolean showProgress = Terminal.isStdoutTty();
         RolloutResponse rollout = api.getRollout(null).value();
-        Duration timeout = TIMEOUT.plus(Timing.DEFAULT.reportSpread(rollout.clusterSize()));
+        // Every online node reports its netmap with its next renewal at the latest.
+        Duration timeout = Lease.forCluster(rollout.clusterSize()).overdueAfter();
         while (rollout.pendingCount() > 0 && System.nanoTime() - start < timeout.toNanos()) {
             if (showProgress && System.nanoTime() - start > PROGRESS_DELAY.toNanos()) {
                 printer.note("Waiting for " + pluralize(rollout.pendingCount(), "node") + " to apply the change...");

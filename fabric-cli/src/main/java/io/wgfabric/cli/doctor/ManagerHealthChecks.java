@@ -14,6 +14,7 @@ import io.wgfabric.manager.client.model.NodeInfo;
 import io.wgfabric.manager.client.model.StatusResponse;
 import io.wgfabric.manager.client.model.StatusResponse.ManagerInfo;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
+import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -349,7 +350,7 @@ final class ManagerHealthChecks {
         String cause = node.lifecycle().cause();
         return switch (node.lifecycle().status()) {
             case "online" ->
-                cause.startsWith(NodeInfo.NodeStatus.CLONED_CAUSE_PREFIX)
+                cause.startsWith(Heartbeat.CLONED_PREFIX)
                         ? failed("node", name + " " + cause.split(": ", 2)[0], cause.split(": ", 2)[1])
                         : ok("node", name + " is online");
             case "pending" -> warning("node", name + " is pending approval", "fabric node approve " + name);

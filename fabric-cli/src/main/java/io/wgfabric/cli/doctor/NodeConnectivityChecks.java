@@ -98,7 +98,7 @@ final class NodeConnectivityChecks {
                         + (member.node().role().equals(NodeRole.MGMT.text()) ? "server run" : "peer run");
         return switch (status) {
             case "online" ->
-                message.contains(NodeInfo.NodeStatus.CLONED_CAUSE_PREFIX)
+                message.contains(Heartbeat.CLONED_PREFIX)
                         ? failed("node", message, cloneRemedy)
                         : ok("node", member.name() + " is online");
             case "expired" -> NodeHealthChecks.expired(member.name(), cause, member.isDevice());

@@ -22,12 +22,4 @@ public interface RequestHandler {
     default Optional<String> callerId(RestRequest request) {
         return Optional.empty();
     }
-
-    /**
-     * Reports that the server delays or refuses new connections because it is overloaded. Nodes may then be unable to
-     * reach the manager, so it waits longer before it considers them offline. Does not block.
-     *
-     * @param shedding whether it has refused a connection, after which a node backs off for longer
-     */
-    default void reportOverload(boolean shedding) {}
 }

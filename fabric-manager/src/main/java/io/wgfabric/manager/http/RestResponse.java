@@ -2,7 +2,6 @@ package io.wgfabric.manager.http;
 
 import java.nio.ByteBuffer;
 import java.util.Map;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -36,16 +35,6 @@ public record RestResponse(
 
         /** Sets the listener for client disconnects. A server that cannot detect them fails the next write instead. */
         default void onDisconnect(Consumer<Throwable> listener) {}
-
-        /**
-         * Adds an HTTP/2 PING to the next write, to check that the client is alive (RFC 9113 section 6.7). The client's HTTP library
-         * acknowledges it automatically. If the server does not support PING, nodes send heartbeats instead.
-         *
-         * @return a check for whether any data has arrived from the client since; always false without PING
-         */
-        default BooleanSupplier probe() {
-            return () -> false;
-        }
     }
 
     /** Returns a string with only the HTTP status. The body is omitted because it may contain secrets. */

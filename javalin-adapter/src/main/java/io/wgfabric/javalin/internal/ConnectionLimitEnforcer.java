@@ -70,10 +70,7 @@ final class ConnectionLimitEnforcer extends Handler.Wrapper implements Connectio
         this.handler = handler;
         this.onDropped = onDropped;
         handshakes = new HandshakeLimiter(
-                Math.max(1, Runtime.getRuntime().availableProcessors() / 2),
-                limits.maxWaitingHandshakes(),
-                proxies,
-                handler::reportOverload);
+                Math.max(1, Runtime.getRuntime().availableProcessors() / 2), limits.maxWaitingHandshakes(), proxies);
         unauthenticated = new FairConnectionLimiter<>(limits.maxUnauthenticated(), limits.maxUnauthenticated(), true);
         authenticated = new FairConnectionLimiter<>(limits.maxAuthenticated(), limits.maxPerPrincipal(), false);
     }
@@ -285,9 +282,7 @@ final class ConnectionLimitEnforcer extends Handler.Wrapper implements Connectio
                 owner = principal;
                 evicted = authenticated.add(principal, this);
             }
-            if (evicted == this) {
-                handler.reportOverload(/* shedding= */ true);
-            }
+
             if (!NodeId.isValid(principal)) {
                 handshakes.addOperatorAddress(ClientIpNormalizer.normalize(address));
             }

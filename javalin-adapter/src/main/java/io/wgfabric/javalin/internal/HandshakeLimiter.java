@@ -20,7 +20,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
 import org.eclipse.jetty.io.AbstractEndPoint;
@@ -58,9 +57,6 @@ final class HandshakeLimiter {
      */
     private static final byte[] OVERLOAD_ALERT = {21, 3, 3, 0, 2, 2, 90};
 
-    /** The wait from which nodes may miss their deadlines. */
-    private static final Duration OVERLOAD_WAIT = Duration.ofSeconds(1);
-
     /** Ends the turn of a thread that has gone on to handle the client's first request, which may block. */
     private static final Duration MAX_TURN = Duration.ofMillis(250);
 
@@ -75,7 +71,7 @@ final class HandshakeLimiter {
 
     private final ReverseProxySettings proxies;
     private final ProxyProtocolFactory proxyProtocol;
-    private final Consumer<Boolean> onOverload;
+
     private final Map<Outcome, LongAdder> counts = new EnumMap<>(Outcome.class);
 
     // Guarded by this.
@@ -84,13 +80,12 @@ final class HandshakeLimiter {
     private final List<SocketChannel> refused = new ArrayList<>();
     private int freeTurns;
 
-    /** @param onOverload called while handshakes are delayed, with whether any has been shed */
-    HandshakeLimiter(int concurrency, int capacity, ReverseProxySettings proxies, Consumer<Boolean> onOverload) {
+    HandshakeLimiter(int concurrency, int capacity, ReverseProxySettings proxies) {
         this.proxies = proxies;
         proxyProtocol = new ProxyProtocolFactory(proxies);
         freeTurns = concurrency;
         queue = new HandshakeQueue<>(capacity);
-        this.onOverload = onOverload;
+
         Stream.of(Outcome.values()).forEach(outcome -> counts.put(outcome, new LongAdder()));
     }
 
@@ -190,9 +185,6 @@ final class HandshakeLimiter {
                 count(Outcome.ABANDONED).increment();
             }
         }
-        if (!clients.isEmpty()) {
-            onOverload.accept(true);
-        }
     }
 
     private synchronized void enqueue(QueuedConnection connection, InetAddress remote, InetAddress local) {
@@ -204,22 +196,17 @@ final class HandshakeLimiter {
     private void dispatch(int endedTurns) {
         QueuedConnection next;
         List<QueuedConnection> excess;
-        boolean isOverloaded;
+
         synchronized (this) {
             freeTurns += endedTurns;
             next = freeTurns > 0 ? queue.poll() : null;
             freeTurns -= next == null ? 0 : 1;
-            long now = System.nanoTime();
-            excess = queue.removeExcess(now);
-            isOverloaded = !excess.isEmpty() || queue.longestWait(now).compareTo(OVERLOAD_WAIT) >= 0;
+            excess = queue.removeExcess(System.nanoTime());
         }
         if (next != null) {
             next.startTurn();
         }
         excess.forEach(QueuedConnection::shed);
-        if (isOverloaded) {
-            onOverload.accept(!excess.isEmpty());
-        }
     }
 
     /** A TLS connection that waits for a turn whenever it has input, until it has answered the ClientHello. */

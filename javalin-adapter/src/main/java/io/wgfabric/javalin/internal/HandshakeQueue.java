@@ -105,7 +105,7 @@ final class HandshakeQueue<T> {
         return excess;
     }
 
-    Duration longestWait(long now) {
+    private Duration longestWait(long now) {
         return Duration.ofNanos(
                 arrivals.isEmpty()
                         ? 0

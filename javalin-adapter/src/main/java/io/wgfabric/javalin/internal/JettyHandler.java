@@ -7,13 +7,10 @@ import io.wgfabric.manager.internal.rest.routing.ProblemDetails;
 import io.wgfabric.protocol.internal.ratelimit.PerIpQuota;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.eclipse.jetty.http.HttpHeader;
@@ -22,8 +19,6 @@ import org.eclipse.jetty.http2.ErrorCode;
 import org.eclipse.jetty.http2.HTTP2Connection;
 import org.eclipse.jetty.http2.HTTP2Session;
 import org.eclipse.jetty.http2.HTTP2Stream;
-import org.eclipse.jetty.http2.frames.DataFrame;
-import org.eclipse.jetty.http2.frames.PingFrame;
 import org.eclipse.jetty.http2.frames.ResetFrame;
 import org.eclipse.jetty.io.EndPoint.SslSessionData;
 import org.eclipse.jetty.server.Handler;
@@ -139,13 +134,7 @@ final class JettyHandler extends Handler.Wrapper {
         exchange.send(errorRenderer.apply(ProblemDetails.ofHttp(status)));
     }
 
-    /** @param pendingProbe the session on which a PING accompanies the next write, if any */
-    record JettyExchange(
-            Request in, Response out, Callback callback, AtomicReference<@Nullable HTTP2Session> pendingProbe)
-            implements RestResponse.StreamOutput {
-        JettyExchange(Request in, Response out, Callback callback) {
-            this(in, out, callback, new AtomicReference<>());
-        }
+    record JettyExchange(Request in, Response out, Callback callback) implements RestResponse.StreamOutput {
 
         String clientAddress() {
             return ConnectionLimitEnforcer.clientAddress(in);
@@ -209,16 +198,7 @@ final class JettyHandler extends Handler.Wrapper {
 
         @Override
         public void write(ByteBuffer bytes, boolean last, Consumer<@Nullable Throwable> done) {
-            Callback written = Callback.from(() -> done.accept(null), done);
-            HTTP2Session session = pendingProbe.getAndSet(null);
-            HTTP2Stream stream = session == null || last || !out.isCommitted() ? null : streamIn(session);
-            if (session == null || stream == null) {
-                out.write(last, bytes, written);
-            } else {
-                // One flush puts both frames into one TCP segment.
-                session.frames(
-                        stream, List.of(new PingFrame(false), new DataFrame(stream.getId(), bytes, false)), written);
-            }
+            out.write(last, bytes, Callback.from(() -> done.accept(null), done));
         }
 
         /** Returns the stream of this request, unless it is closed. The request's ID is the ID of its stream. */
@@ -238,16 +218,6 @@ final class JettyHandler extends Handler.Wrapper {
         @Override
         public void onDisconnect(Consumer<Throwable> listener) {
             in.addFailureListener(listener);
-        }
-
-        @Override
-        public BooleanSupplier probe() {
-            if (!(in.getConnectionMetaData().getConnection() instanceof HTTP2Connection connection)) {
-                return RestResponse.StreamOutput.super.probe();
-            }
-            long bytesBefore = connection.getBytesIn();
-            pendingProbe.set(connection.getSession());
-            return () -> connection.getBytesIn() > bytesBefore;
         }
     }
 }

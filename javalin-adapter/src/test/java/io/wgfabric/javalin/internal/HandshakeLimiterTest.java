@@ -13,7 +13,6 @@ import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import java.net.InetAddress;
 import java.util.List;
-import java.util.concurrent.CountDownLatch;
 import javax.net.ssl.SSLContext;
 import org.eclipse.jetty.server.HttpConnectionFactory;
 import org.eclipse.jetty.server.Server;
@@ -26,9 +25,8 @@ import org.junit.jupiter.api.Timeout;
 class HandshakeLimiterTest {
     @Test
     void agentRecognizesAShedHandshake() throws Exception {
-        CountDownLatch overload = new CountDownLatch(1);
-        var limiter = new HandshakeLimiter(
-                /* concurrency= */ 0, /* capacity= */ 0, ReverseProxySettings.NONE, shedding -> overload.countDown());
+
+        var limiter = new HandshakeLimiter(/* concurrency= */ 0, /* capacity= */ 0, ReverseProxySettings.NONE);
         var ssl = new SslContextFactory.Server();
         ssl.setSslContext(SSLContext.getDefault());
         var server = new Server();
@@ -46,7 +44,7 @@ class HandshakeLimiterTest {
                         failure::toString);
                 assertSame(failure, client.streamConnectFailure());
             }
-            overload.await();
+
             assertEquals(0, limiter.count(HandshakeLimiter.Outcome.ADMITTED).sum());
         } finally {
             server.stop();
@@ -57,10 +55,10 @@ class HandshakeLimiterTest {
     void proxyIsNeverPreferred() {
         InetAddress local = InetAddress.getLoopbackAddress();
         var proxies = new ReverseProxySettings(null, List.of(Address.of(local).toPrefix()), List.of());
-        var limiter = new HandshakeLimiter(1, 1, proxies, shedding -> {});
+        var limiter = new HandshakeLimiter(1, 1, proxies);
         limiter.addOperatorAddress(local.getHostAddress());
 
         assertFalse(limiter.isPreferred(local, local));
-        assertTrue(new HandshakeLimiter(1, 1, ReverseProxySettings.NONE, shedding -> {}).isPreferred(local, local));
+        assertTrue(new HandshakeLimiter(1, 1, ReverseProxySettings.NONE).isPreferred(local, local));
     }
 }

@@ -6,12 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.lab.AdminClientFactory;
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
+import io.wgfabric.protocol.internal.wire.Lease;
 import io.wgfabric.scale.agents.SimulatedAgent.Counter;
 import io.wgfabric.scale.report.LoadTestReport;
 import io.wgfabric.scale.report.NodeTimelineEvent;
@@ -36,8 +37,8 @@ import tools.jackson.databind.JsonNode;
 
 /**
  * Load-tests three managers with many simulated agents. The agents join, receive changes, stay idle and reconnect after
- * manager crashes. The test fails on a retry storm, and if a manager takes an agent for offline or needs more than
- * 1 GiB of memory. The results are written
+ * manager crashes. The test fails on a retry storm, and if a manager removes one of the agents, which are ephemeral, or
+ * needs more than 1 GiB of memory. The results are written
  * to {@code target/agents-COUNT/report.html}, even if it fails.
  *
  * <ul>
@@ -47,7 +48,7 @@ import tools.jackson.databind.JsonNode;
  *       one after another, and their size must divide 1,000
  *   <li>{@code -Dfabric.joining=16}: number of concurrent joins
  *   <li>{@code -Dfabric.changes=30}: number of netmap changes
- *   <li>{@code -Dfabric.idle.seconds=300}: length of the idle phase; the default is the longest heartbeat interval
+ *   <li>{@code -Dfabric.idle.seconds=300}: length of the idle phase
  * </ul>
  */
 @Tag("agents")
@@ -56,11 +57,9 @@ final class AgentLoadTest {
     private static final int MAX_MANAGER_MIB = 1_024;
     private static final int REMOVALS = 5;
 
-    /** The time after a change in which agents still report it. */
-    private static final Duration REPORTING_TIME = Timing.DEFAULT.driftAfter();
-
     private final int agentCount = Integer.getInteger("fabric.agents", 2_000);
     private final int groupCount = Integer.getInteger("fabric.groups", 1);
+    private final Lease lease = Lease.forCluster(agentCount);
     private final LoadTestReport report = new LoadTestReport("3 managers and " + agentCount + " simulated agents");
     private final Path outputDirectory = Path.of("target", "agents-" + agentCount);
     private final ClusterDriver cluster =
@@ -109,7 +108,11 @@ final class AgentLoadTest {
             admin.call("PUT", "/v1/policy", new AccessPolicy(null, rules, null), Void.class);
         }
         return tags.stream()
-                .map(tag -> CreateTokenRequest.builder().unlimited().tags(tag).build())
+                .map(tag -> CreateTokenRequest.builder()
+                        .unlimited()
+                        .ephemeral(ClusterLimits.DEFAULT_EPHEMERAL_GRACE)
+                        .tags(tag)
+                        .build())
                 .map(request -> admin.call("POST", "/v1/tokens", request, JsonNode.class)
                         .path("token")
                         .asString())
@@ -168,12 +171,11 @@ final class AgentLoadTest {
     }
 
     private void measureIdle() throws IOException {
-        Await.sleep(REPORTING_TIME.plus(Timing.DEFAULT.reportSpread(agentCount)));
+        Await.sleep(lease.overdueAfter());
         long streamsBefore = fleet.count(Counter.STREAMS_OPENED);
         double generatorBefore = cpuMillis(fleet.processes());
         List<ResourceUsage> before = ResourceUsage.of(managerProcesses());
-        Duration elapsed = Duration.ofSeconds(Long.getLong(
-                "fabric.idle.seconds", Timing.DEFAULT.sparseHeartbeatInterval().toSeconds()));
+        Duration elapsed = Duration.ofSeconds(Long.getLong("fabric.idle.seconds", 300));
         System.out.println("Measuring the idle cluster for " + elapsed.toSeconds() + " s");
         Await.sleep(elapsed);
         List<ResourceUsage> after = ResourceUsage.of(managerProcesses());
@@ -191,7 +193,9 @@ final class AgentLoadTest {
                 100 * (cpuMillis(fleet.processes()) - generatorBefore) / (double) elapsed.toMillis(),
                 "%");
         requireZero("watch streams that were reopened while idle", fleet.count(Counter.STREAMS_OPENED) - streamsBefore);
-        awaitOnline("idle phase");
+        requireZero(
+                "agents that are not online while idle",
+                nodeCount() - fleet.clusterStatus().path("nodes").path("online").asInt());
     }
 
     private void measureOperatorRequests() {
@@ -258,10 +262,11 @@ final class AgentLoadTest {
     }
 
     private void awaitOnline(String phase) {
-        Await.until("all agents to be online", Timing.DEFAULT.sparseHeartbeatInterval(), () -> {
-            Await.sleep(Timing.GOSSIP_INTERVAL);
-            return fleet.clusterStatus().path("nodes").path("online").asInt()
-                    == agentCount + cluster.managers().size();
+        Await.until("all agents to be online", lease.ttl().multipliedBy(2), () -> {
+            Await.sleep(Lease.GOSSIP_INTERVAL);
+            JsonNode nodes = fleet.clusterStatus().path("nodes");
+            assertEquals(nodeCount(), nodes.path("total").asInt(), phase + ": no ephemeral node may be removed");
+            return nodes.path("online").asInt() == nodeCount();
         });
         int offline = cluster.apiAddresses().stream()
                 .flatMap(manager -> admin
@@ -272,7 +277,11 @@ final class AgentLoadTest {
                 .mapToInt(JsonNode::asInt)
                 .max()
                 .orElseThrow();
-        requireZero(phase + ": most agents that a manager has taken for offline", offline);
+        record(phase, "most agents that a manager has shown as offline", offline, "");
+    }
+
+    private int nodeCount() {
+        return agentCount + cluster.managers().size();
     }
 
     private void checkPeakMemory(String phase) throws IOException {

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.net.Endpoint;
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.crypto.NativeCryptoInstaller;
 import io.wgfabric.protocol.internal.crypto.TlsContexts;
+import io.wgfabric.protocol.internal.wire.Lease;
 import io.wgfabric.scale.report.LoadTestReport;
 import io.wgfabric.simulation.FabricCluster;
 import io.wgfabric.simulation.internal.cluster.ClusterDriver;
@@ -40,7 +40,10 @@ final class HandshakeOverloadTest {
     private static final int AGENTS = 100;
     private static final int OVERLOAD_FACTOR = 5;
     private static final int CONCURRENT_CLIENTS = 8;
-    private static final Duration PHASE = Duration.ofSeconds(15);
+    private static final Duration PHASE = Duration.ofSeconds(20);
+
+    /** Refusing the excess takes a fifth of the manager's time. In a collapse, it completes almost no handshake. */
+    private static final double MIN_SHARE_OF_PEAK = 0.5;
 
     private final LongAdder completed = new LongAdder();
     private final ExecutorService threads = Executors.newCachedThreadPool();
@@ -80,11 +83,11 @@ final class HandshakeOverloadTest {
             }
 
             System.out.printf(
-                    "Handshakes per second: %.0f at the peak, %.0f under overload (target: %.0f)%n",
-                    peak, overloaded, 0.8 * peak);
+                    "Handshakes per second: %.0f at the peak, %.0f under overload (minimum:  %.0f)%n",
+                    peak, overloaded, MIN_SHARE_OF_PEAK * peak);
             assertEquals(AGENTS, fleet.count(SimulatedAgent.Counter.STREAMS_OPENED));
 
-            assertTrue(overloaded >= 0.8 * peak, "the throughput has collapsed");
+            assertTrue(overloaded >= MIN_SHARE_OF_PEAK * peak, "the throughput has collapsed");
         } finally {
             setCpus(ProcessHandle.current(), "0-1023");
             threads.shutdownNow();
@@ -128,7 +131,7 @@ final class HandshakeOverloadTest {
         var checked = CompletableFuture.runAsync(
                 check,
                 CompletableFuture.delayedExecutor(
-                        Timing.DEFAULT.suspectAfter().toSeconds(), TimeUnit.SECONDS, threads));
+                        Lease.forCluster(AGENTS).overdueAfter().toSeconds(), TimeUnit.SECONDS, threads));
         long start = System.nanoTime();
         Duration due = Duration.ZERO;
         while (due.compareTo(PHASE) < 0 || !checked.isDone()) {

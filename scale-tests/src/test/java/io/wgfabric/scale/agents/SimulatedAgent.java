@@ -1,7 +1,6 @@
 package io.wgfabric.scale.agents;
 
 import io.wgfabric.agent.internal.heartbeat.HeartbeatSender;
-import io.wgfabric.agent.internal.heartbeat.IdleHeartbeatSuppressor;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.node.TrafficStats;
@@ -43,7 +42,7 @@ final class SimulatedAgent implements NetmapStreamClient.Listener {
     private final SimulatedNodeCredentials node;
     private final Consumer<Counter> counter;
     private final NetmapStreamClient watch;
-    private final IdleHeartbeatSuppressor suppressor;
+
     private final HeartbeatSender sender;
     private final CompletableFuture<Long> firstStream = new CompletableFuture<>();
     private final Semaphore newStreams = new Semaphore(0);
@@ -60,8 +59,7 @@ final class SimulatedAgent implements NetmapStreamClient.Listener {
         netmap = node.netmapVersion();
         verified = node.verifiedNetmap();
         watch = new NetmapStreamClient(node.client(), this);
-        suppressor = new IdleHeartbeatSuppressor(watch::timing);
-        sender = new HeartbeatSender(node.client(), suppressor);
+        sender = new HeartbeatSender(node.client(), watch);
     }
 
     /** Starts the agent. The result is the {@link System#nanoTime} at which its first watch stream opened. */
@@ -83,21 +81,13 @@ final class SimulatedAgent implements NetmapStreamClient.Listener {
      * thread would get too little CPU time while thousands of agents reconnect, and would delay the heartbeats of all.
      */
     private void runHeartbeats() {
-        long dueNanos = System.nanoTime();
         try {
             while (true) {
-                boolean isDue;
-                if (newStreams.tryAcquire(dueNanos - System.nanoTime(), TimeUnit.NANOSECONDS)) {
-                    isDue = sender.isDueOnNewStream();
-                } else {
-                    dueNanos = System.nanoTime()
-                            + watch.timing().heartbeatInterval().toNanos();
-                    isDue = !suppressor.trySkip(
-                            watch.currentStream(), node.client().clusterSize(), this::heartbeat);
-                }
-                if (isDue) {
-                    sendHeartbeat();
-                }
+                newStreams.drainPermits();
+                long startNanos = System.nanoTime();
+                sendHeartbeat();
+                long dueNanos = startNanos + node.client().lease().renewEvery().toNanos();
+                var unused = newStreams.tryAcquire(dueNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -106,8 +96,7 @@ final class SimulatedAgent implements NetmapStreamClient.Listener {
 
     private void sendHeartbeat() {
         try {
-            Heartbeat heartbeat = heartbeat();
-            var unused = sender.send(heartbeat, watch.currentStream(), heartbeat, true);
+            var unused = sender.send(heartbeat());
             counter.accept(Counter.HEARTBEATS);
         } catch (ControlPlaneException e) {
             counter.accept(Counter.HEARTBEATS_LOST);

@@ -86,13 +86,13 @@ public final class EndpointPublisher {
      * Refreshes the agent's information about the underlay network. Rereads this host's attached subnets if necessary,
      * and resolves the managers' host names.
      */
-    void refreshUnderlay(@Nullable Netmap netmap, boolean subnetsDue, boolean leakCheckDue) {
+    void refreshUnderlay(@Nullable Netmap netmap, boolean isCheckDue) {
         isOverlay = netmap == null ? isOverlay : netmap::isOverlayAddress;
-        if (netmap != null && (addresses == null || subnetsDue)) {
+        if (netmap != null && (addresses == null || isCheckDue)) {
             addresses = null;
             networks.refresh(netmap);
         }
-        if (netmap != null && leakCheckDue) {
+        if (netmap != null && isCheckDue) {
             networks.checkRouteLeaks(netmap, identity.node());
         }
         routing.resolve(client.managers());

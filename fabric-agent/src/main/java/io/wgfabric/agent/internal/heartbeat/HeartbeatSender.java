@@ -1,92 +1,71 @@
 package io.wgfabric.agent.internal.heartbeat;
 
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
+import io.wgfabric.protocol.internal.client.NetmapStreamClient;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import io.wgfabric.protocol.internal.wire.HeartbeatResponse;
+import io.wgfabric.protocol.internal.wire.Lease;
 import java.time.Duration;
-import java.util.Objects;
-import org.jspecify.annotations.Nullable;
+import java.util.Collections;
+import java.util.List;
 
-/** Delivers heartbeats to the manager of the watch stream, and copies of some to a second manager. Not thread-safe. */
+/**
+ * Renews this node's lease with the manager that serves its watch stream, so that the node needs only one connection.
+ * If that manager does not respond, the stream moves to another, and the caller sends a heartbeat when it is open. Not
+ * thread-safe.
+ */
 public final class HeartbeatSender {
-    private static final String PATH = "/v1/heartbeat";
-
-    /** The number of heartbeats before another manager is chosen to receive the copies (30 minutes). */
-    private static final int SECONDARY_ROTATION_PERIOD = 360;
+    /** How many times longer than the previous heartbeat the next one may take. */
+    private static final int ROUND_TRIP_FACTOR = 4;
 
     private final ControlPlaneClient client;
-    private final IdleHeartbeatSuppressor suppressor;
-    private boolean hasFailed;
-    private boolean isReplica;
+    private final NetmapStreamClient watch;
 
-    public HeartbeatSender(ControlPlaneClient client, IdleHeartbeatSuppressor suppressor) {
+    /** How long the last heartbeat took, whether or not it succeeded. */
+    private Duration roundTrip = Duration.ZERO;
+
+    public HeartbeatSender(ControlPlaneClient client, NetmapStreamClient watch) {
         this.client = client;
-        this.suppressor = suppressor;
-    }
-
-    /** Returns whether a manager accepted an announcement in the last heartbeat that it answered. */
-    boolean isReplica() {
-        return isReplica;
-    }
-
-    /** Returns whether a new watch stream needs a heartbeat at once, because its manager may lack a recent one. */
-    public boolean isDueOnNewStream() {
-        return hasFailed || suppressor.isIdle();
+        this.watch = watch;
     }
 
     /**
-     * Sends a heartbeat, and lets the suppressor skip further ones if the manager allows it.
+     * Sends a heartbeat, and stores the granted lease in the client.
      *
-     * @param stream the number of the open watch stream, or 0 if there is none
-     * @param idleStatus the fields whose changes must be reported; null if the node must not skip heartbeats
-     * @param quiet whether the node has no active tunnel
      * @throws ControlPlaneException if no manager accepts the heartbeat
      */
-    public HeartbeatResponse send(Heartbeat status, long stream, @Nullable Heartbeat idleStatus, boolean quiet) {
-        hasFailed = true;
-        boolean isLarge = client.clusterSize() >= Timing.LARGE_CLUSTER;
-        boolean asksForSparse = isLarge && quiet;
-        Heartbeat heartbeat = status.toBuilder().sparseProbes(asksForSparse).build();
+    public HeartbeatResponse send(Heartbeat heartbeat) {
+        Lease lease = client.lease();
         ControlPlaneException outage = client.streamConnectFailure();
-        // A router or replica that missed a few heartbeats would lose its traffic, and there are few of them.
-        boolean canWait = heartbeat.forwarding() == null && !isReplica;
-        if (outage != null && canWait) {
+        // A connection of its own would defeat the stream's backoff. Only a short lease cannot wait for the stream.
+        if (outage != null && !lease.isShort()) {
             throw outage;
         }
-        // Skip this heartbeat while the watch stream connects; one follows when the stream is open. Nodes that are
-        // probed more often cannot wait that long, because the managers would report them as offline.
-        if (asksForSparse && canWait && suppressor.isSparse()) {
-            client.requireNoStreamAttempt();
-        }
-        Duration timeout = Timing.RESPONSE_TIMEOUT.plus(canWait ? Timing.slack(client.clusterSize()) : Duration.ZERO);
-        // Only the manager that serves the stream can let this node go idle.
-        ControlPlaneClient target = client;
-        if (stream != 0 && idleStatus != null) {
-            // A node with a long deadline leaves failover to its stream. Trying another manager would cost a TLS
-            // handshake.
-            target = asksForSparse ? client.forStreamManager() : client.preferringStreamManager();
-        }
-        if (suppressor.tryCopy(isLarge && canWait, quiet)) {
-            client.sendToSecondary(suppressor.count() / SECONDARY_ROTATION_PERIOD, PATH, heartbeat, timeout);
-        }
-        suppressor.recordSent();
-        HeartbeatResponse response;
+
+        long stream = watch.currentStream();
+        ControlPlaneClient target = stream == 0 ? client : client.forStreamManager();
+        long startNanos = System.nanoTime();
         try {
-            response = target.call("POST", PATH, heartbeat, HeartbeatResponse.class, timeout);
-            suppressor.setSparse(asksForSparse && Boolean.TRUE.equals(response.sparse()));
-        } finally {
-            if (asksForSparse && idleStatus != null) {
-                suppressor.replaceSparseProbes(stream, idleStatus);
+            HeartbeatResponse response =
+                    target.call("POST", "/v1/heartbeat", heartbeat, HeartbeatResponse.class, timeout(lease));
+            client.setLease(response.lease());
+            return response;
+        } catch (ControlPlaneException e) {
+            if (e.status() == ControlPlaneException.UNREACHABLE) {
+                watch.abandon(stream);
             }
+            throw e;
+        } finally {
+            roundTrip = Duration.ofNanos(System.nanoTime() - startNanos);
         }
-        hasFailed = false;
-        isReplica = Boolean.TRUE.equals(response.replica());
-        client.setClusterSize(Objects.requireNonNullElse(response.clusterSize(), 0));
-        if (response.probed() && idleStatus != null) {
-            suppressor.enterIdle(stream, idleStatus, quiet);
-        }
-        return response;
+    }
+
+    /**
+     * Waits longer after a slow heartbeat. On a congested link or a busy host, a new connection only adds to the load.
+     */
+    private Duration timeout(Lease lease) {
+        Duration measured = Collections.min(List.of(roundTrip.multipliedBy(ROUND_TRIP_FACTOR), lease.renewEvery()));
+        return Collections.max(List.of(measured, Lease.RESPONSE_TIMEOUT.plus(lease.slack())));
     }
 }

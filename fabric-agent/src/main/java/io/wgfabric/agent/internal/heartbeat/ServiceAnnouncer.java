@@ -3,9 +3,9 @@ package io.wgfabric.agent.internal.heartbeat;
 import io.wgfabric.agent.internal.host.Announcements;
 import io.wgfabric.agent.internal.system.DaemonThreads;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
+import io.wgfabric.protocol.internal.wire.Lease;
 import io.wgfabric.protocol.internal.wire.ReplicaStatus;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -131,7 +131,7 @@ public final class ServiceAnnouncer {
         for (NodeName service : services) {
             String path = "/v1/services/" + service + "/replica";
             while (true) {
-                ReplicaStatus status = managers.call("GET", path, null, ReplicaStatus.class, Timing.RESPONSE_TIMEOUT);
+                ReplicaStatus status = managers.call("GET", path, null, ReplicaStatus.class, Lease.RESPONSE_TIMEOUT);
                 if (listed && !status.eligible()) {
                     ineligible.add(service);
                     break;

@@ -16,19 +16,16 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
-import io.wgfabric.api.internal.net.TunnelStatus;
-import io.wgfabric.api.node.TrafficStats;
 import io.wgfabric.protocol.internal.BuildVersion;
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.VerifiedNetmap;
-import io.wgfabric.protocol.internal.system.SchedulingDelay;
 import io.wgfabric.protocol.internal.wire.GatewayKeys;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import io.wgfabric.protocol.internal.wire.HeartbeatResponse;
 import io.wgfabric.protocol.internal.wire.HeartbeatResponse.SignInStatus;
+import io.wgfabric.protocol.internal.wire.Lease;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -44,6 +41,7 @@ import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -58,12 +56,9 @@ public final class StatusReporter {
     private static final Duration UNREACHABLE_WARNING_DELAY = Duration.ofSeconds(30);
 
     /**
-     * The number of heartbeats between periodic reads of the host's subnets. These reads need no change notification.
+     * How often the host's subnets are read and checked for traffic leaks, in case a change notification was missed.
      */
-    private static final int NETWORK_REFRESH_PERIOD = 3;
-
-    /** The number of heartbeats between checks for traffic leaks. */
-    private static final int LEAK_CHECK_PERIOD = 12;
+    private static final Duration NETWORK_CHECK_INTERVAL = Duration.ofMinutes(1);
 
     /** The most peers that a node without a relay pings to learn whether it is isolated. */
     private static final int MAX_ISOLATION_PINGS = 8;
@@ -100,7 +95,6 @@ public final class StatusReporter {
     // This field and all that follow are confined to the reporter thread.
     private final PeerStatusSampler sampler = new PeerStatusSampler();
 
-    private final IdleHeartbeatSuppressor suppressor;
     private final HeartbeatSender sender;
 
     private HeartbeatResponse.@Nullable MonitoringAssignment monitoring;
@@ -108,7 +102,8 @@ public final class StatusReporter {
     private boolean warnedUnreachable;
     private boolean warnedWrongServer;
     private boolean warnedTooOld;
-    private boolean heartbeatScheduled;
+    private Instant nextNetworkCheck = Instant.MIN;
+    private @Nullable ScheduledFuture<?> nextHeartbeat;
 
     /** @param executor a single-threaded executor; shutting it down stops the reports */
     public StatusReporter(
@@ -137,32 +132,20 @@ public final class StatusReporter {
         this.executor = executor;
         this.clock = clock;
         startedAt = clock.instant();
-        suppressor = new IdleHeartbeatSuppressor(receiver::timing);
-        sender = new HeartbeatSender(client, suppressor);
+        sender = new HeartbeatSender(client, receiver.watch());
         health = new DataPlaneHealth(
                 clock, task -> DaemonThreads.create(task, "fabric-probe").start(), this::reachesPeer);
     }
 
     public void start() {
         paths.onRelayChange(() -> executor.execute(this::onRelayChange));
-        executor.execute(this::runPeriodically);
+        executor.execute(this::heartbeatNow);
     }
 
-    /** Reads the interval anew each time, because a manager may change it. */
-    private void runPeriodically() {
-        attempt(() -> runHeartbeat(true));
-        long delayMillis = receiver.timing().heartbeatInterval().toMillis();
-        ScheduledFuture<?> unused = executor.schedule(this::runPeriodically, delayMillis, TimeUnit.MILLISECONDS);
-    }
-
-    /** Handles a new connection to a manager. Sends a heartbeat now if the last one was skipped or has failed. */
+    /** Handles a new connection to a manager, which may not have a recent heartbeat of this node. */
     public void onStreamOpened() {
         paths.verifyRelays();
-        executor.execute(() -> {
-            if (sender.isDueOnNewStream()) {
-                heartbeatNow();
-            }
-        });
+        executor.execute(this::heartbeatNow);
     }
 
     /** Returns the owner's sign-in as of the last heartbeat. Null before that, or if the node does not expire. */
@@ -179,19 +162,22 @@ public final class StatusReporter {
         }
     }
 
-    /** Sends a heartbeat without waiting for the next interval. */
+    /** Sends a heartbeat before the next renewal is due. */
     private void reportNow() {
         executor.execute(() -> attempt(this::send));
+    }
+
+    /** Like {@link #reportNow}, for news that all nodes may have at the same time. */
+    private void reportSoon() {
+        long delayNanos =
+                ThreadLocalRandom.current().nextLong(client.lease().spread().toNanos() + 1);
+        executor.execute(() -> scheduleHeartbeat(Duration.ofNanos(delayNanos)));
     }
 
     /** Like {@link #reportNow}, but blocks, and throws {@link ControlPlaneException} if no manager accepts it. */
     void reportAndWait() throws InterruptedException, ExecutionException {
         try {
-            executor.submit(() -> {
-                        send();
-                        scheduleFailoverHeartbeat();
-                    })
-                    .get();
+            executor.submit(this::send).get();
         } catch (ExecutionException e) {
             if (e.getCause() instanceof ControlPlaneException failure) {
                 throw failure;
@@ -204,11 +190,6 @@ public final class StatusReporter {
     List<NodeName> listedServices() {
         Netmap.Member self = receiver.self();
         return self == null ? List.of() : self.services();
-    }
-
-    /** Returns whether this node sends heartbeats at the interval for failover. */
-    private boolean canFailOver() {
-        return monitoring != null || sender.isReplica() || !listedServices().isEmpty();
     }
 
     public DataPlaneHealth health() {
@@ -239,8 +220,7 @@ public final class StatusReporter {
     }
 
     /**
-     * Returns the time of the last contact with a manager. Heartbeats and the watch stream both count. Null before the
-     * first contact.
+     * Returns the time of the last contact with a manager. Null before the first heartbeat has succeeded.
      */
     public @Nullable Instant lastContact() {
         return lastContact;
@@ -251,7 +231,8 @@ public final class StatusReporter {
      * waiting for it.
      */
     public void report(Netmap netmap, ReconcileStatus current) {
-        boolean newlyConverged = status.converged().isBefore(current.converged())
+        boolean hasMoved = (status.converged().isBefore(current.converged())
+                        || !status.pendingHandshakes().equals(current.pendingHandshakes()))
                 && netmap.members().stream().anyMatch(Netmap.Member::isMoving);
         boolean newlyApplied = !status.applied().equals(current.applied());
         Netmap previous = appliedNetmap;
@@ -259,20 +240,18 @@ public final class StatusReporter {
         status = current;
         if (gateway.isMissingKeys() && newlyApplied) {
             executor.execute(this::heartbeatNow);
-        } else if (newlyConverged || (newlyApplied && previous != null && isAwaited(previous, netmap))) {
+        } else if (hasMoved) {
             reportNow();
+        } else if (newlyApplied && previous != null && isAwaited(previous, netmap)) {
+            reportSoon();
         }
     }
 
-    /**
-     * The CLI waits for removals and policies, and a replica for its announcement. The nodes of a large cluster must not
-     * all confirm them at the same time.
-     */
-    private boolean isAwaited(Netmap before, Netmap after) {
-        return client.clusterSize() < Timing.DELAY_REPORTS_FROM
-                && (after.members().size() < before.members().size()
-                        || !Objects.equals(before.rules(), after.rules())
-                        || !before.replicas().equals(after.replicas()));
+    /** The CLI waits for removals and policies, and a replica for its announcement. */
+    private static boolean isAwaited(Netmap before, Netmap after) {
+        return after.members().size() < before.members().size()
+                || !Objects.equals(before.rules(), after.rules())
+                || !before.replicas().equals(after.replicas());
     }
 
     /** Sets the error of the last reconcile pass, or null. The first of a series of errors is reported at once. */
@@ -324,34 +303,33 @@ public final class StatusReporter {
         }
     }
 
+    /**
+     * Sends a heartbeat and schedules the next. The interval counts from the start, so a timeout does not add to it.
+     */
     private void heartbeatNow() {
-        attempt(() -> runHeartbeat(false));
+        long startNanos = System.nanoTime();
+        if (nextHeartbeat != null) {
+            nextHeartbeat.cancel(false);
+            nextHeartbeat = null;
+        }
+        attempt(this::runHeartbeat);
+        scheduleHeartbeat(client.lease().renewEvery().minusNanos(System.nanoTime() - startNanos));
     }
 
-    /** Renews the certificate if it is due, then sends a heartbeat. An idle node may skip a periodic one. */
-    private void runHeartbeat(boolean periodic) throws IOException {
+    /** Renews the certificate if it is due, then sends a heartbeat. */
+    private void runHeartbeat() throws IOException {
         receiver.retryStorage();
         health.update(paths.lacksRelay(), status.stats().reports());
-        // On a starved host, tunnel reports wait for the next heartbeat that is needed anyway.
-        boolean pairsReported = SchedulingDelay.PROCESS.isStarved()
-                || sampler.hasReported(status.stats().reports());
-        Netmap netmap = receiver.netmap();
-
-        boolean skip = periodic
-                && pairsReported
-                && suppressor.trySkip(receiver.currentStream(), client.clusterSize(), this::stableStatus);
-        if ((!skip || suppressor.isHalfway() || renewer.isCaSwitchPending()) && renewer.renewIfDue()) {
+        if (renewer.renewIfDue()) {
             receiver.reopen();
         }
-        if (skip) {
-            lastContact = clock.instant();
-            if (suppressor.isHalfway()) {
-                endpoints.refreshUnderlay(netmap, true, false);
-            }
-            return;
+
+        Instant now = clock.instant();
+        boolean isNetworkCheckDue = receiver.netmap() != null && !now.isBefore(nextNetworkCheck);
+        if (isNetworkCheckDue) {
+            nextNetworkCheck = now.plus(NETWORK_CHECK_INTERVAL);
         }
-        boolean subnetsDue = suppressor.isPeriodStart(NETWORK_REFRESH_PERIOD);
-        endpoints.refreshUnderlay(netmap, subnetsDue, suppressor.isPeriodStart(LEAK_CHECK_PERIOD));
+        endpoints.refreshUnderlay(receiver.netmap(), isNetworkCheckDue);
         if (receiver.isExcluded()) {
             // Managers reject heartbeats from an excluded node. The watch stream reports when it is active again.
             return;
@@ -363,7 +341,7 @@ public final class StatusReporter {
         publishEndpoints();
         if (gateway.isMissingKeys()) {
             String path = "/v1/nodes/" + node + "/gateway-keys";
-            gateway.setKeys(client.call("GET", path, null, GatewayKeys.class, Timing.RESPONSE_TIMEOUT));
+            gateway.setKeys(client.call("GET", path, null, GatewayKeys.class, Lease.RESPONSE_TIMEOUT));
         }
     }
 
@@ -392,17 +370,14 @@ public final class StatusReporter {
         } catch (RuntimeException | IOException e) {
             LOGGER.log(Level.WARNING, "Heartbeat failed unexpectedly", e);
         }
-        scheduleFailoverHeartbeat();
     }
 
-    private void scheduleFailoverHeartbeat() {
-        if (canFailOver() && !receiver.isExcluded()) {
-            scheduleHeartbeat(receiver.timing().failoverHeartbeatInterval());
-        }
-    }
-
-    /** Publishes the endpoint that the relays see, without waiting for the next heartbeat. */
+    /**
+     * Publishes the endpoint that the relays see. A lost relay is often the first sign that a manager has failed, so a
+     * heartbeat also checks the manager that serves the watch stream.
+     */
     private void onRelayChange() {
+        reportSoon();
         try {
             if (lastContact != null && !paths.reflexiveEndpoints().isEmpty()) {
                 publishEndpoints();
@@ -419,11 +394,9 @@ public final class StatusReporter {
     }
 
     private void send() {
-        long stream = receiver.currentStream();
-        // Capture the status first, so that a change made while the heartbeat is built is reported next time.
-        Heartbeat idleStatus = canIdle() ? stableStatus() : null;
-        HeartbeatResponse response = sender.send(
-                buildHeartbeat(), stream, idleStatus, status.stats().reports().isEmpty());
+        HeartbeatResponse response = sender.send(buildHeartbeat());
+        // The new lease may be shorter.
+        scheduleHeartbeat(response.lease().renewEvery());
         lastContact = clock.instant();
         if (warnedUnreachable) {
             LOGGER.log(Level.INFO, "Connection to the managers is restored");
@@ -446,25 +419,8 @@ public final class StatusReporter {
         signIn = current;
     }
 
-    /** Returns whether this node may skip heartbeats. A pending announcement takes effect only through one. */
-    private boolean canIdle() {
-        Netmap.Member self = receiver.self();
-        return self != null && !canFailOver() && announcements.services().isEmpty() && !gateway.isMissingKeys();
-    }
-
-    /** Builds a heartbeat without the traffic counters and tunnel reports. Used to detect status changes. */
-    private Heartbeat stableStatus() {
-        return buildHeartbeat(status, null, null);
-    }
-
     private Heartbeat buildHeartbeat() {
         ReconcileStatus current = statusAsOfNow();
-        return buildHeartbeat(
-                current, current.stats().traffic(), sampler.next(current.stats().reports()));
-    }
-
-    private Heartbeat buildHeartbeat(
-            ReconcileStatus current, @Nullable TrafficStats traffic, @Nullable List<TunnelStatus> pairs) {
         VerifiedNetmap verified = receiver.verified();
         PacketFilterStatus filter = filterStatus;
         String reason = filter.error();
@@ -475,12 +431,12 @@ public final class StatusReporter {
         String backendName = filter.blocksTunnel() ? Heartbeat.NO_TUNNEL : backend.get();
         return Heartbeat.builder(applied.epoch(), applied.revision(), converged, BuildVersion.text(), backendName)
                 .peers(current.stats().livePeers())
-                .traffic(traffic)
+                .traffic(current.stats().traffic())
                 .caGeneration(renewer.caGeneration())
                 .digest(verified != null && verified.stateVersion().equals(applied) ? verified.digest() : null)
                 .rejectedNetmaps(receiver.rejectedCount())
                 .pendingHandshakes(current.pendingHandshakes())
-                .tunnels(pairs)
+                .tunnels(sampler.next(current.stats().reports()))
                 .filterError(
                         reason.isEmpty()
                                 ? null
@@ -501,14 +457,15 @@ public final class StatusReporter {
                 .build();
     }
 
+    /** Makes sure that the next heartbeat is sent within the delay. */
     private void scheduleHeartbeat(Duration delay) {
-        if (!heartbeatScheduled) {
-            heartbeatScheduled = true;
-            Runnable heartbeat = () -> {
-                heartbeatScheduled = false;
-                heartbeatNow();
-            };
-            ScheduledFuture<?> unused = executor.schedule(heartbeat, delay.toMillis(), TimeUnit.MILLISECONDS);
+        if (executor.isShutdown()
+                || (nextHeartbeat != null && nextHeartbeat.getDelay(TimeUnit.NANOSECONDS) <= delay.toNanos())) {
+            return;
         }
+        if (nextHeartbeat != null) {
+            nextHeartbeat.cancel(false);
+        }
+        nextHeartbeat = executor.schedule(this::heartbeatNow, delay.toNanos(), TimeUnit.NANOSECONDS);
     }
 }

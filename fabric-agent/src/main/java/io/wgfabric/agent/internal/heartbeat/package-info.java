@@ -1,4 +1,4 @@
-/** The state that a node reports in heartbeats, and the decision to skip one. */
+/** The state that a node reports in heartbeats, which renew its lease. */
 @NullMarked
 package io.wgfabric.agent.internal.heartbeat;
 

@@ -132,11 +132,6 @@ public final class CertificateRenewer {
         return generation;
     }
 
-    /** Returns whether this node is waiting for its turn to request a certificate from a new CA. */
-    public synchronized boolean isCaSwitchPending() {
-        return caSwitchTime != null;
-    }
-
     /** Returns whether this node should now request a certificate from the new CA. Applies after a CA rotation. */
     private boolean isCaSwitchDue(Instant now) {
         if (status.issuedByActiveCa()) {

@@ -5,7 +5,6 @@ import io.wgfabric.agent.internal.membership.NodeClientFactory;
 import io.wgfabric.api.ApiProblemType;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.NetmapStreamClient;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
@@ -123,9 +122,8 @@ public final class NetmapReceiver implements AutoCloseable {
         return watch.currentStream();
     }
 
-    /** Returns the timing that the managers expect of this node. */
-    public Timing timing() {
-        return watch.timing();
+    public NetmapStreamClient watch() {
+        return watch;
     }
 
     /** Makes this node count as removed if a cluster of a later epoch has no record of it. */

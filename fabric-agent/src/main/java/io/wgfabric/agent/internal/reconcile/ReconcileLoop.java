@@ -47,6 +47,7 @@ import io.wgfabric.protocol.internal.node.WireGuardKeys;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
 import io.wgfabric.protocol.internal.system.SchedulingDelay;
+import io.wgfabric.protocol.internal.wire.Lease;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -231,8 +232,7 @@ public final class ReconcileLoop {
         healthFile.ifPresent(file -> file.update(trafficProblem(), clock.instant()));
         Member self = receiver.self();
         boolean isGateway = self != null && self.isGateway();
-        scheduler.await(
-                isGateway ? ReconcileScheduler.min(delay, receiver.timing().failoverHeartbeatInterval()) : delay);
+        scheduler.await(isGateway ? ReconcileScheduler.min(delay, Lease.SHORT.renewEvery()) : delay);
     }
 
     /** Runs one reconcile pass and returns the delay before the next one. A failure is reported and retried. */

@@ -1,17 +1,18 @@
 package io.wgfabric.agent.internal.heartbeat;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotSame;
+import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
+import io.wgfabric.protocol.internal.client.NetmapStreamClient;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
+import io.wgfabric.protocol.internal.wire.Lease;
+import java.lang.reflect.Proxy;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.net.Socket;
 import java.util.List;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
@@ -21,30 +22,23 @@ class HeartbeatSenderTest {
             .build();
 
     @Test
-    void sparselyProbedNodeSendsItsHeartbeatOnlyAfterItsStreamHasConnected() throws Exception {
-        try (var manager = new ServerSocket(0, 5, InetAddress.getLoopbackAddress());
-                var client = new ControlPlaneClient(
-                        SSLContext.getDefault(), List.of("127.0.0.1:" + manager.getLocalPort()), null)) {
-            manager.setSoTimeout(30_000);
-            client.setClusterSize(Timing.LARGE_CLUSTER);
-            var suppressor = new IdleHeartbeatSuppressor(() -> Timing.DEFAULT);
-            suppressor.setSparse(true);
-            var sender = new HeartbeatSender(client, suppressor);
-            var watch = new Thread(
-                    () -> assertThrows(ControlPlaneException.class, () -> client.openStream("/v1/watch")), "watch");
+    void onlyANodeWithAShortLeaseConnectsWhileItsStreamCannot() throws Exception {
+        String address;
+        try (var closed = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            address = "127.0.0.1:" + closed.getLocalPort();
+        }
+        var listener = (NetmapStreamClient.Listener) Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {NetmapStreamClient.Listener.class},
+                (proxy, method, arguments) -> "");
+        try (var client = new ControlPlaneClient(SSLContext.getDefault(), List.of(address), null);
+                var watch = new NetmapStreamClient(client, listener)) {
+            var sender = new HeartbeatSender(client, watch);
+            var outage = assertThrows(ControlPlaneException.class, () -> client.openStream("/v1/watch"));
 
-            watch.start();
-            Socket unansweredHandshake = manager.accept();
-            try (unansweredHandshake) {
-                var failure = assertThrows(
-                        ControlPlaneException.class, () -> sender.send(STATUS, 0, STATUS, /* quiet= */ true));
-
-                assertEquals("still connecting to a manager", failure.getMessage());
-                assertTrue(sender.isDueOnNewStream());
-            } finally {
-                watch.interrupt();
-                watch.join();
-            }
+            assertSame(outage, assertThrows(ControlPlaneException.class, () -> sender.send(STATUS)));
+            client.setLease(Lease.SHORT);
+            assertNotSame(outage, assertThrows(ControlPlaneException.class, () -> sender.send(STATUS)));
         }
     }
 }

@@ -1,14 +1,11 @@
 package io.wgfabric.agent.internal.metrics;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.time.Instant;
 import java.util.List;
@@ -16,7 +13,6 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -27,25 +23,12 @@ class PeerStatusSamplerTest {
                 .toList();
     }
 
-    @Test
-    void onlyPathChangesNeedHeartbeat() {
-        PeerStatusSampler sampler = new PeerStatusSampler();
-        assertTrue(sampler.hasReported(List.of()));
-        assertEquals(reports(1), sampler.next(reports(1)));
-
-        assertTrue(sampler.hasReported(List.of(TunnelStatus.direct(NodeId.of(0), 99L))));
-        assertFalse(sampler.hasReported(List.of(reports(1).get(0).withMtu(1320))));
-        assertFalse(sampler.hasReported(List.of(TunnelStatus.unreachable(NodeId.of(0)))));
-        assertFalse(sampler.hasReported(List.of()));
-    }
-
     @ParameterizedTest
     @ValueSource(ints = {1, 31, 32, 33, 62, 63, 64, 129, 999})
     @Tag("slow")
     void managerLearnsExactlyTheActivePairs(int count) {
         AtomicLong nanos = new AtomicLong();
-        NodePresenceTracker manager =
-                new NodePresenceTracker(() -> Instant.EPOCH.plusNanos(nanos.incrementAndGet()), Timing.DEFAULT);
+        NodePresenceTracker manager = new NodePresenceTracker(() -> Instant.EPOCH.plusNanos(nanos.incrementAndGet()));
         reports(count).forEach(report -> manager.recordHeartbeat(report.peer(), heartbeat(List.of())));
         NodeId self = NodeId.of(count);
         PeerStatusSampler sampler = new PeerStatusSampler();
@@ -54,8 +37,7 @@ class PeerStatusSamplerTest {
             List<TunnelStatus> active = reports(count).stream()
                     .filter(report -> random.nextInt(100) < percent)
                     .toList();
-            for (int sent = 0; !sampler.hasReported(active); sent++) {
-                assertTrue(sent <= active.size() / (Heartbeat.MAX_TUNNELS - 1), "too many heartbeats");
+            for (int sent = 0; sent <= active.size() / (Heartbeat.MAX_TUNNELS - 1); sent++) {
                 manager.recordHeartbeat(self, heartbeat(sampler.next(active)));
             }
             assertEquals(active, manager.pairs(self));

@@ -16,10 +16,10 @@ import io.wgfabric.manager.internal.storage.DataDirectory;
 import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
+import io.wgfabric.protocol.internal.client.NetmapStreamClient;
 import io.wgfabric.protocol.internal.netmap.SignedNetmapDelta;
 import io.wgfabric.protocol.internal.node.AgentLauncher;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
-import io.wgfabric.protocol.internal.wire.KeepaliveMode;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -80,7 +80,7 @@ class ManagerServerTest extends ClusterTestBase {
                         new InputStreamReader(client.openStream("/v1/watch" + query), StandardCharsets.UTF_8))) {
             String update = watch.lines()
                     .skip(1)
-                    .filter(line -> KeepaliveMode.ofLine(line).isEmpty())
+                    .filter(line -> !line.equals(NetmapStreamClient.KEEPALIVE))
                     .findFirst()
                     .orElseThrow();
             assertTrue(SignedNetmapDelta.hasDeltaFraming(update) && update.contains("missed"), update);

@@ -6,9 +6,7 @@ import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.core.internal.command.Fabric;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
-import io.wgfabric.protocol.internal.Timing;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
 
 /**
@@ -27,9 +25,6 @@ public final class LeaderControlLoop {
     /** The time limit for one phase of a node's key rotation. It keeps a stuck node from blocking other nodes. */
     public static final Duration PHASE_TIMEOUT = Duration.ofMinutes(4);
 
-    /** The usual time between two scans of all nodes in a large cluster, where a scan is most of the cost of a tick. */
-    private static final Duration LARGE_SCAN_INTERVAL = Duration.ofSeconds(1);
-
     private final Fabric fabric;
     private final ReplicatedLog log;
 
@@ -40,8 +35,6 @@ public final class LeaderControlLoop {
     private final ServiceReplicaController replicas;
     private final NodeExpiryController expiry;
     private final NodePresenceTracker presence;
-
-    private Instant nextScanAt = Instant.MIN;
 
     // The last result of needsFastTicks, and the state to which it applies.
     private boolean needsFastTicks;
@@ -78,8 +71,9 @@ public final class LeaderControlLoop {
         return needsFastTicks;
     }
 
-    /** Runs each controller once if this manager is the Raft leader. Never blocks on the network. */
+    /** Updates presence, and runs each controller once if this manager is the leader. Never blocks on the network. */
     public void tick() {
+        presence.update(fabric.view().nodes());
         if (!log.status().isLeader()) {
             keyRotations.reset();
             expiry.reset();
@@ -92,22 +86,13 @@ public final class LeaderControlLoop {
         signingKeys.reconcile(view);
         failover.reconcile(view);
         replicas.reconcile(view);
-        if (view.nodes().size() < Timing.LARGE_CLUSTER || !presence.now().isBefore(nextScanAt)) {
-            scanNodes(view);
-        }
-        expiry.expireTags(view);
-        expiry.prune(view);
-        keyRotations.prune(view);
-    }
-
-    private void scanNodes(FabricStateView view) {
-        boolean hasStartedRotation = keyRotations.startDue(view);
+        keyRotations.startDue(view);
         for (Node node : view.nodes()) {
             keyRotations.advance(view, node);
             expiry.reconcile(view, node);
         }
-        // Nodes rotate their keys a few at a time, so a delay in each step would add up over the cluster.
-        boolean isRotating = hasStartedRotation || keyRotations.hasActiveRotation();
-        nextScanAt = isRotating ? Instant.MIN : presence.now().plus(LARGE_SCAN_INTERVAL);
+        expiry.expireTags(view);
+        expiry.prune(view);
+        keyRotations.prune(view);
     }
 }

@@ -107,7 +107,7 @@ final class NodeExpiryController {
     /**
      * Removes an ephemeral node whose grace period has elapsed. The period starts at the last heartbeat that any
      * manager received, but not before this manager became leader, since it may not have the others' gossip yet.
-     * A suspect node is not removed, nor one that overloaded managers may be shedding.
+     *
      * Quarantined nodes are kept for an operator to inspect.
      */
     private void removeIfOffline(Node node, Instant leaderStart) {
@@ -115,12 +115,11 @@ final class NodeExpiryController {
             lastQuarantined.put(node.id(), passStart);
             return;
         }
-        Instant silentSince = Collections.max(List.of(
-                presence.silentSince(node.id()), leaderStart, lastQuarantined.getOrDefault(node.id(), leaderStart)));
+        Instant earliestStart =
+                Collections.max(List.of(leaderStart, lastQuarantined.getOrDefault(node.id(), leaderStart)));
         Duration grace = node.gracePeriod();
-        if (Duration.between(silentSince, passStart).compareTo(grace) >= 0
-                && presence.isSilent(node.id())
-                && !presence.mayBeShed(node.id())) {
+        if (Duration.between(earliestStart, passStart).compareTo(grace) >= 0
+                && presence.mayGiveUpOn(node.id(), grace)) {
             var unused = submitter.submit(
                     "ephemeral:" + node.id(),
                     new RemoveNode(node.id(), MessageCode.EPHEMERAL_NODE_OFFLINE.with(grace.toSeconds())));

@@ -15,6 +15,7 @@ import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.protocol.internal.netmap.NodeVisibility;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -28,6 +29,12 @@ import org.jspecify.annotations.Nullable;
  * other nodes have applied its current phase.
  */
 final class NodeKeyRotationController {
+    /**
+     * The silence after which a rotation stops waiting for a node. Its tunnels may still work until the old key is
+     * removed.
+     */
+    static final Duration SKIP_AFTER = Duration.ofMinutes(1);
+
     private static final Logger LOGGER = System.getLogger(NodeKeyRotationController.class.getName());
 
     private final CommandSubmitter submitter;
@@ -64,20 +71,14 @@ final class NodeKeyRotationController {
         phases.keySet().removeIf(id -> view.node(id).map(Node::rotation).isEmpty());
     }
 
-    /** Returns whether {@link #advance} has seen a rotation that has not been {@linkplain #prune pruned}. */
-    boolean hasActiveRotation() {
-        return !phases.isEmpty();
-    }
-
-    /** Starts the rotations that are due, and returns whether there were any. */
-    boolean startDue(FabricStateView view) {
+    /** Starts the rotations that are due. */
+    void startDue(FabricStateView view) {
         Instant now = submitter.commandTime(view);
         List<Node> due = scheduler.due(view, presence, now);
         for (Node node : due) {
             scheduler.recordAttempt(view, node.id(), now);
             var unused = submitter.submit("rotate:" + node.id() + ":" + view.revision(), new RotateNodeKey(node.id()));
         }
-        return !due.isEmpty();
     }
 
     void advance(FabricStateView view, Node node) {
@@ -93,9 +94,12 @@ final class NodeKeyRotationController {
         List<NodeId> unconverged = unconverged(view, node, rotation);
         boolean converged = unconverged.stream().allMatch(this::isSkipped);
         Instant convergedSince = progress.convergedSince() == null ? now : progress.convergedSince();
-        phases.put(node.id(), new PhaseProgress(rotation, progress.startedAt(), converged ? convergedSince : null));
+        // A timeout would skip the silent nodes too, so a mass failure restarts the timer.
+        boolean awaitsSilentNode = unconverged.stream().anyMatch(id -> presence.isSilent(id) && !isSkipped(id));
+        Instant startedAt = presence.isMassFailure() && awaitsSilentNode ? now : progress.startedAt();
+        phases.put(node.id(), new PhaseProgress(rotation, startedAt, converged ? convergedSince : null));
         boolean offline = presence.isOffline(node.id());
-        boolean timedOut = !now.isBefore(progress.startedAt().plus(PHASE_TIMEOUT));
+        boolean timedOut = !now.isBefore(startedAt.plus(PHASE_TIMEOUT));
         boolean drained = converged && !now.isBefore(convergedSince.plus(DRAIN_DELAY));
         if (timedOut
                 && !offline
@@ -175,9 +179,7 @@ final class NodeKeyRotationController {
     }
 
     private boolean isSkipped(NodeId id) {
-        return stragglers.contains(id)
-                || (presence.silence(id).compareTo(presence.timing().rotationSkipAfter()) >= 0
-                        && presence.isSilent(id));
+        return stragglers.contains(id) || presence.mayGiveUpOn(id, SKIP_AFTER);
     }
 
     private void submit(Node node, KeyRotation rotation, boolean abort, List<NodeId> unconverged) {

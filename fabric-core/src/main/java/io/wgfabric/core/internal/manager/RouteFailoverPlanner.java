@@ -12,6 +12,7 @@ import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.presence.NodePresenceTracker.DeviceSession;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import io.wgfabric.protocol.internal.wire.HeartbeatResponse;
+import io.wgfabric.protocol.internal.wire.Lease;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -26,6 +27,12 @@ import org.jspecify.annotations.Nullable;
  * evaluates a single view.
  */
 public final class RouteFailoverPlanner {
+    /**
+     * The silence after which a hub's spokes switch to other hubs. Its interface may keep forwarding, but learns no new
+     * keys. This is longer than a restart of its agent, which drops no packets.
+     */
+    static final Duration HUB_BYPASS_AFTER = Duration.ofSeconds(40);
+
     /** The health of a router for one subnet, from worst to best. */
     private enum RouterHealth {
         INACTIVE,
@@ -40,16 +47,6 @@ public final class RouteFailoverPlanner {
     public RouteFailoverPlanner(FabricStateView view, NodePresenceTracker presence) {
         this.view = view;
         this.presence = presence;
-    }
-
-    /**
-     * Returns whether a node is a subnet router or a gateway for agentless WireGuard clients. Only such nodes monitor
-     * routes for failover.
-     */
-    public static boolean mayNeedMonitoring(Node node) {
-        return node.isGateway()
-                || !node.routing().advertised().isEmpty()
-                || !node.routing().approved().isEmpty();
     }
 
     /**
@@ -135,7 +132,7 @@ public final class RouteFailoverPlanner {
                     && hub.isHub()
                     && !hub.isGateway()
                     && presence.isSilent(hub.id())
-                    && presence.silence(hub.id()).compareTo(presence.timing().hubBypassAfter()) >= 0) {
+                    && presence.silence(hub.id()).compareTo(HUB_BYPASS_AFTER) >= 0) {
                 commands.add(new InternalCommand.BypassHub(hub.id(), true));
             }
         }
@@ -153,7 +150,7 @@ public final class RouteFailoverPlanner {
                 && !presence.isOffline(hub.id())
                 && presence.last(hub.id())
                         .filter(last -> !last.heartbeat().backend().equals(Heartbeat.NO_TUNNEL))
-                        .filter(last -> hasRunFor(last, presence.timing().offlineAfter()))
+                        .filter(last -> hasRunFor(last, last.lease().ttl()))
                         .isPresent();
     }
 
@@ -176,11 +173,11 @@ public final class RouteFailoverPlanner {
      * together, the managers' connection failed, not the routers.
      */
     private boolean isStable(Node router) {
-        Duration recent = presence.timing().failoverHeartbeatInterval().multipliedBy(2);
+        Duration recent = Lease.SHORT.renewEvery().multipliedBy(2);
         return router.isDevice()
                 || presence.last(router.id())
                         .filter(last -> presence.silence(router.id()).compareTo(recent) < 0)
-                        .filter(last -> hasRunFor(last, presence.timing().failoverAfter()))
+                        .filter(last -> hasRunFor(last, Lease.SHORT.ttl()))
                         .isPresent();
     }
 

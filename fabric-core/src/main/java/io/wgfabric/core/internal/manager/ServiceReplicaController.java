@@ -9,6 +9,7 @@ import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.core.internal.command.InternalCommand.SetNodeServices;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.protocol.internal.ratelimit.RateLimiter;
+import io.wgfabric.protocol.internal.wire.Lease;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -64,13 +65,11 @@ final class ServiceReplicaController {
                 .toArray(CompletableFuture<?>[]::new));
     }
 
-    /** Stricter than being online, because replicas that fall silent together reach their deadlines one by one. */
+    /** Stricter than being online, because replicas that fall silent together lose their leases one by one. */
     private boolean isReportingReplica(Node node) {
         return !node.routing().services().isEmpty()
                 && presence.status(node.id()) == NodePresenceTracker.Status.ONLINE
-                && presence.silence(node.id())
-                                .compareTo(presence.timing().failoverAfter().dividedBy(2))
-                        < 0;
+                && presence.silence(node.id()).compareTo(Lease.SHORT.ttl().dividedBy(2)) < 0;
     }
 
     /** A manager that has just started has no heartbeat yet, and assumes that nothing has changed. */

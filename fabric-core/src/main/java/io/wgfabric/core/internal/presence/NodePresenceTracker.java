@@ -7,14 +7,15 @@ import io.wgfabric.api.node.TrafficStats;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.core.internal.presence.PresenceGossip.HeartbeatEntry;
 import io.wgfabric.core.internal.presence.PresenceGossip.TunnelReportEntry;
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.wire.AgentlessDeviceStatus;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
-import io.wgfabric.protocol.internal.wire.KeepaliveMode;
+import io.wgfabric.protocol.internal.wire.Lease;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
@@ -23,7 +24,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -35,15 +35,21 @@ import org.jspecify.annotations.Nullable;
  * gossips it to the others, bypassing the Raft log. Gossip carries ages rather than timestamps, so clock skew does not
  * matter. Thread-safe.
  *
- * <p>This class alone decides whether a node is online, by one rule: <strong>a node is offline if its last sign of life
- * is older than its {@linkplain #deadline deadline}, or if it reports that it cannot pass traffic.</strong> A sign of life
- * is a heartbeat or an answered probe. A device has no agent, so its sign of life is a handshake with a gateway, and its
- * deadline is the lifetime of that session.
+ * <p>This class alone decides whether a node is online, by one rule: <strong>a node is offline if its {@link Lease} has
+ * run out, or if it reports that it cannot pass traffic.</strong> A device has no agent, so its lease is its session
+ * with a gateway.
  *
- * <p>A node that misses its deadline while a manager is overloaded or paused stays suspect until it has had time to
- * reconnect. In a large cluster, so does a node whose manager has failed.
+ * <p>That status is a fact, and has no exceptions. Only irreversible actions wait; see {@link #mayGiveUpOn}.
  */
 public final class NodePresenceTracker {
+    /** The silence after which the managers give up on a node even during a mass failure, and no longer count it. */
+    static final Duration MAX_WAIT = Duration.ofHours(1);
+
+    /** A mass failure affects more than one in this many nodes. The loss of one of three managers affects more. */
+    private static final int MASS_FAILURE_DIVISOR = 5;
+
+    private static final int MIN_MASS_FAILURE = 3;
+    private static final Logger LOGGER = System.getLogger(NodePresenceTracker.class.getName());
 
     public enum Status {
         ONLINE,
@@ -55,39 +61,56 @@ public final class NodePresenceTracker {
     private record TimedTunnelReports(Instant at, List<TunnelStatus> tunnels) {}
 
     /**
+     * The origin of a heartbeat.
+     *
+     * @param address its source IP address
+     * @param instanceId the value of {@link Heartbeat#INSTANCE_HEADER}, if any
+     */
+    public record Sender(String address, @Nullable String instanceId) {
+        private static final int MAX_INSTANCE_ID_LENGTH = 64;
+
+        public Sender {
+            Objects.requireNonNull(address);
+            instanceId = instanceId == null || instanceId.length() > MAX_INSTANCE_ID_LENGTH ? null : instanceId;
+        }
+    }
+
+    /**
      * The latest heartbeat from a node. Its times are on this manager's clock.
      *
-     * @param at the last sign of life, to which the handshake ages in the heartbeat are relative
+     * @param at when it arrived, to which the handshake ages in the heartbeat are relative
      * @param since the start of the current run of heartbeats without an offline gap
      * @param receivedBy the Raft member ID of the manager that received it; null for this manager
-     * @param remoteAddress the source address seen by that manager; null for a manager's own heartbeat
+     * @param sender null for the heartbeat of a manager without an agent
+     * @param lease the lease that it renewed
      */
     public record LastHeartbeat(
             Instant at,
             Instant since,
             @Nullable String receivedBy,
-            @Nullable String remoteAddress,
-            Heartbeat heartbeat) {
+            @Nullable Sender sender,
+            Heartbeat heartbeat,
+            Lease lease) {
 
         /**
          * Merges two heartbeat records of a node. Returns the newer one, with the earlier "online since" time if the
          * node stayed online.
          */
-        private static LastHeartbeat merged(LastHeartbeat a, LastHeartbeat b, Timing timing) {
+        private static LastHeartbeat merged(LastHeartbeat a, LastHeartbeat b) {
             LastHeartbeat later = a.at.isBefore(b.at) ? b : a;
             LastHeartbeat earlier = a.at.isBefore(b.at) ? a : b;
-            boolean contiguous = !later.since.isAfter(
-                    earlier.at.plus(earlier.isSparse() ? timing.sparseOfflineAfter() : timing.offlineAfter()));
+            boolean contiguous = !later.since.isAfter(earlier.at.plus(earlier.lease.ttl()));
             return contiguous && earlier.since.isBefore(later.since)
-                    ? new LastHeartbeat(later.at, earlier.since, later.receivedBy, later.remoteAddress, later.heartbeat)
+                    ? new LastHeartbeat(
+                            later.at, earlier.since, later.receivedBy, later.sender, later.heartbeat, later.lease)
                     : later;
         }
 
-        private boolean isSparse() {
-            return heartbeat.keepaliveMode() == KeepaliveMode.SPARSE;
+        public @Nullable String remoteAddress() {
+            return sender == null ? null : sender.address();
         }
 
-        /** Returns the heartbeat with its handshake ages as of a later time. An idle node rarely sends a new one. */
+        /** Returns the heartbeat with its handshake ages as of a later time.  */
         public Heartbeat heartbeatAsOf(Instant time) {
             TrafficStats reported = heartbeat.traffic();
             if (reported == null) {
@@ -128,36 +151,31 @@ public final class NodePresenceTracker {
     private final Map<NodeId, TimedTunnelReports> pendingPairGossip = new ConcurrentHashMap<>();
     private final Map<NodeId, DeviceSession> deviceSessions = new ConcurrentHashMap<>();
 
-    /** The entries of {@link #heartbeats} with {@link KeepaliveMode#IDLE}. In a large cluster, most have {@link KeepaliveMode#SPARSE}. */
-    private final Map<NodeId, LastHeartbeat> idleHeartbeats = new ConcurrentHashMap<>();
-
-    private final TunnelStatusTable pairs;
+    private final TunnelStatusTable pairs = new TunnelStatusTable();
 
     private final Map<NodeId, Instant> missingSince = new ConcurrentHashMap<>();
-    private final SilenceConfirmations confirmations;
-    private final Timing timing;
+    private final PauseHistory pauses = new PauseHistory();
+    private final ClonedNodeDetector clones = new ClonedNodeDetector();
 
     private final InstantSource clock;
     private final Instant startedAt;
     private volatile boolean receivedGossip;
-    private volatile int clusterSize;
-    private final OverloadWindow overloads = new OverloadWindow();
-    private final OverloadWindow pauses = new OverloadWindow();
-    private final ManagerLosses losses = new ManagerLosses();
-    private final AtomicBoolean hasUnsharedOverload = new AtomicBoolean();
-    private final AtomicBoolean hasUnsharedShedding = new AtomicBoolean();
+    private volatile Census census;
+
+    /**
+     * The result of the latest {@link #update}.
+     *
+     * @param ordinaryLease the lease for the current size of the cluster
+     * @param massFailureAt the last time at which there was a mass failure; null if there has been none
+     */
+    private record Census(
+            Instant at, Lease ordinaryLease, @Nullable Instant massFailureAt) {}
 
     /** Creates a tracker. The clock must be monotonic, so that setting the time cannot mark nodes offline. */
-    public NodePresenceTracker(InstantSource clock, Timing timing) {
+    public NodePresenceTracker(InstantSource clock) {
         this.clock = clock;
-        this.timing = timing;
-        confirmations = new SilenceConfirmations(timing);
         startedAt = clock.instant();
-        pairs = new TunnelStatusTable(timing);
-    }
-
-    public Timing timing() {
-        return timing;
+        census = new Census(startedAt, Lease.INITIAL, null);
     }
 
     /** Returns the current time on the clock that all timestamps of this class use. */
@@ -165,14 +183,17 @@ public final class NodePresenceTracker {
         return clock.instant();
     }
 
-    /** Records a heartbeat without a source IP address. A manager uses this for its own heartbeats. */
+    /** Records the heartbeat of a manager that has no agent. */
     public void recordHeartbeat(NodeId node, Heartbeat heartbeat) {
-        recordHeartbeat(node, null, heartbeat);
+
+        recordHeartbeat(node, null, heartbeat, census.ordinaryLease());
     }
 
-    public void recordHeartbeat(NodeId node, @Nullable String from, Heartbeat heartbeat) {
+    /** Records a heartbeat, and the lease that this manager has granted in response. */
+    public void recordHeartbeat(NodeId node, @Nullable Sender sender, Heartbeat heartbeat, Lease lease) {
         Instant now = clock.instant();
-        LastHeartbeat merged = merge(node, new LastHeartbeat(now, now, null, from, heartbeat.withoutTunnels()));
+        LastHeartbeat merged =
+                merge(node, new LastHeartbeat(now, now, null, sender, heartbeat.withoutTunnels(), lease));
         pendingGossip.put(node, merged);
         List<TunnelStatus> reports = heartbeat.tunnels();
         if (reports != null && !reports.isEmpty()) {
@@ -182,19 +203,7 @@ public final class NodePresenceTracker {
     }
 
     private void recordPairs(NodeId node, Instant at, List<TunnelStatus> reports) {
-        pairs.replace(node, at, reports, this::isKnown);
-    }
-
-    /** Records evidence other than a heartbeat that a node is alive. {@code age} is the age of that evidence. */
-    public void confirmAlive(NodeId node, Duration age) {
-        Instant at = clock.instant().minus(age);
-        LastHeartbeat renewed = heartbeats.computeIfPresent(
-                node,
-                (id, last) -> mergeAndIndex(
-                        id, last, new LastHeartbeat(at, at, null, last.remoteAddress(), last.heartbeatAsOf(at))));
-        if (renewed != null) {
-            pendingGossip.put(node, renewed);
-        }
+        pairs.replace(node, at, leaseOf(node), reports, this::isKnown);
     }
 
     private boolean isKnown(NodeId node) {
@@ -208,33 +217,12 @@ public final class NodePresenceTracker {
         return idle ? List.of() : pairs.reportsOf(node, clock.instant());
     }
 
-    /**
-     * Waits longer for the silent nodes if this one returns after its deadline. After a restart, that shows that nodes are
-     * still reconnecting, even if no handshake has to wait. Each node counts once, so none can hide failures for long.
-     */
-    private void recordFirstHeartbeat(Instant deadline) {
-        Instant now = clock.instant();
-        if (now.isAfter(deadline) && overloads.covers(deadline, now)) {
-            extendOverload(now, /* shedding= */ false);
-        }
-    }
-
-    /** Waits longer for the other nodes of a failed manager if this one returns after its deadline. */
-    private void recordReturn(NodeId node, LastHeartbeat last) {
-        losses.windowOf(node, last).ifPresent(window -> {
-            Instant now = clock.instant();
-            Instant deadline = last.at().plus(deadline(node));
-            if (now.isAfter(deadline) && window.covers(deadline, now)) {
-                window.extend(now, now.plus(reconnectTime()));
-            }
-        });
-    }
-
     private LastHeartbeat merge(NodeId node, LastHeartbeat latest) {
-        last(node).filter(last -> latest.at().isAfter(last.at())).ifPresent(last -> recordReturn(node, last));
-        Instant missing = missingSince.remove(node);
-        if (missing != null) {
-            recordFirstHeartbeat(missing.plus(deadline(node)));
+        missingSince.remove(node);
+        Sender sender = latest.sender();
+        if (sender != null
+                && last(node).filter(last -> !latest.at().isAfter(last.at())).isEmpty()) {
+            clones.onHeartbeat(node, sender, latest.at(), latest.lease());
         }
         if (latest.heartbeat().hasOnlyIdleTunnels()) {
             pairs.clear(node, latest.at());
@@ -246,18 +234,12 @@ public final class NodePresenceTracker {
                         report.device(), new DeviceSession(node, latest.at(), report), DeviceSession::newer);
             }
         }
-        return Objects.requireNonNull(heartbeats.compute(node, (id, last) -> mergeAndIndex(id, last, latest)));
+        return Objects.requireNonNull(heartbeats.merge(node, latest, LastHeartbeat::merged));
     }
 
-    /** Must run while the node's entry in {@link #heartbeats} is being computed, so that the index gets the same value. */
-    private LastHeartbeat mergeAndIndex(NodeId node, @Nullable LastHeartbeat last, LastHeartbeat latest) {
-        LastHeartbeat merged = last == null ? latest : LastHeartbeat.merged(last, latest, timing);
-        if (merged.heartbeat().keepaliveMode() == KeepaliveMode.IDLE) {
-            idleHeartbeats.put(node, merged);
-        } else {
-            idleHeartbeats.remove(node);
-        }
-        return merged;
+    /** Returns a one-line warning with the remedy if two hosts use the node's identity. */
+    public Optional<String> cloneWarning(NodeId node) {
+        return clones.warningFor(node, clock.instant());
     }
 
     public Optional<DeviceSession> deviceSession(NodeId device) {
@@ -274,23 +256,18 @@ public final class NodePresenceTracker {
     }
 
     /**
-     * Returns whether a node is online, suspect or offline. A node without any heartbeat is suspect until the offline
-     * timeout elapses, so that neither a manager restart nor a recent join marks it offline.
+     * Returns whether a node is online, suspect or offline. A node without any heartbeat is suspect for the length of a
+     * lease, so that neither a manager restart nor a recent join marks it offline.
      */
     public Status status(NodeId node) {
-        boolean seen = heartbeats.containsKey(node);
-        Duration silence = silence(node);
+
         if (isOffline(node)) {
             return Status.OFFLINE;
         }
-        return seen && silence.compareTo(suspectAfter(node)) < 0 ? Status.ONLINE : Status.SUSPECT;
-    }
-
-    /** Returns the silence after which a node is suspect. */
-    public Duration suspectAfter(NodeId node) {
-        return last(node).filter(LastHeartbeat::isSparse).isPresent()
-                ? timing.suspectAfter().plus(timing.sparseProbeInterval())
-                : timing.suspectAfter();
+        return heartbeats.containsKey(node)
+                        && silence(node).compareTo(leaseOf(node).overdueAfter()) < 0
+                ? Status.ONLINE
+                : Status.SUSPECT;
     }
 
     /** Like {@link #status(NodeId)}, for a node that may be a device. */
@@ -318,135 +295,78 @@ public final class NodePresenceTracker {
         return isSilent(node) || tunnelDownReason(node).isPresent();
     }
 
-    /** Returns whether a node is offline because it has missed its deadline, so that its agent is presumably gone. */
+    /** Returns whether a node is offline because its lease has run out, so that its agent is presumably gone. */
     public boolean isSilent(NodeId node) {
-        Instant now = clock.instant();
-        Instant since = silentSince(node);
-        // No deadline is shorter, and most nodes pass this cheaper test.
-        if (now.isBefore(since.plus(timing.failoverAfter()))) {
-            return false;
-        }
-        Instant deadline = since.plus(deadline(node));
-        if (now.isBefore(deadline)) {
-            return false;
-        }
-        // A needless failover does less harm than a late one, so an overload does not delay it.
-        boolean canFailOver =
-                last(node).filter(last -> last.heartbeat().canFailOver()).isPresent();
-        boolean isExcused = pauses.covers(deadline, now) || (!canFailOver && mayBeReconnecting(node, deadline, now));
-        return !isExcused || !now.isBefore(since.plus(Timing.maxExcusedSilence(clusterSize)));
-    }
-
-    private boolean mayBeReconnecting(NodeId node, Instant deadline, Instant now) {
-        return overloads.covers(deadline, now)
-                || last(node)
-                        .flatMap(last -> losses.windowOf(node, last))
-                        .filter(window -> window.covers(deadline, now))
-                        .isPresent();
-    }
-
-    /** Returns whether a continuing overload may still explain why a node is silent, so that it must not be removed. */
-    public boolean mayBeShed(NodeId node) {
-        return silence(node).compareTo(OverloadWindow.MAX_SILENCE_BEFORE_REMOVAL) < 0
-                && overloads.covers(silentSince(node).plus(timing.longestDeadline(clusterSize)), clock.instant());
-    }
-
-    /** Returns whether another node may take this one's place. That is final, so a failover deadline is too short. */
-    public boolean isReplaceable(NodeId node) {
-        return isSilent(node)
-                && silence(node).compareTo(timing.offlineAfter().plus(Timing.slack(clusterSize))) >= 0
-                && !mayBeShed(node);
-    }
-
-    /** Records that this manager delays or sheds new connections. The other managers learn of it by gossip. */
-    public void recordOverload(boolean shedding) {
-        extendOverload(clock.instant(), shedding);
-        hasUnsharedShedding.compareAndSet(false, shedding);
-        hasUnsharedOverload.set(true);
+        return silence(node).compareTo(leaseOf(node).ttl()) >= 0;
     }
 
     /**
-     * Gives the nodes the time to reconnect for which they back off if all managers have been down. If only this one was down,
-     * the others tell it which nodes it had, and it waits for those as they do.
+     * Returns whether the managers may do what cannot be undone if a silent node returns: remove it, give away its
+     * name, or skip it in a key rotation. When many nodes fall silent together, the fault probably lies with the
+     * managers or their network. A node's silence therefore counts only from the end of the last
+     * {@linkplain #isMassFailure mass failure}, unless it has lasted for {@link #MAX_WAIT}. The answer is as of the
+     * latest {@link #update}.
      *
-     * @param self the Raft member ID of this manager
+     * @param wait the silence that the action requires. It is at least an ordinary lease, even for a node with a short
+     *     one
      */
-    public void recordStart(String self, int nodes) {
-        clusterSize = nodes;
-        Instant now = clock.instant();
-        overloads.extend(
-                startedAt.plus(timing.offlineAfter()),
-                now.plus(timing.offlineAfter()).plus(Timing.reconnectSpread(clusterSize)));
-        recordManagerLoss(self, now.minus(Timing.maxExcusedSilence(clusterSize)));
+    public boolean mayGiveUpOn(NodeId node, Duration wait) {
+        Census current = census;
+        Duration silence = pauses.runningTime(silentSince(node), current.at());
+        Instant massFailureAt = current.massFailureAt();
+        if (massFailureAt != null && silence.compareTo(MAX_WAIT) < 0) {
+            silence = Collections.min(List.of(silence, pauses.runningTime(massFailureAt, current.at())));
+        }
+        return silence.compareTo(Collections.max(List.of(
+                        wait, current.ordinaryLease().ttl(), leaseOf(node).ttl())))
+                >= 0;
+    }
+
+    /** Returns whether many nodes were silent at once at the latest {@link #update}. */
+    public boolean isMassFailure() {
+        Census current = census;
+        return current.at().equals(current.massFailureAt());
     }
 
     /**
-     * Gives the nodes of a manager that has failed the time to reconnect to the others. The deadlines of a small cluster
-     * already allow for that, but thousands of nodes spread their attempts over a longer time.
-     *
-     * @param manager its Raft member ID
+     * Counts the silent nodes. Suspect ones count too, because nodes that fail together renewed their leases at
+     * different times, and the first must not be given up before the others are offline. Call it about once a second.
      */
-    public void recordManagerLoss(String manager) {
-        recordManagerLoss(manager, clock.instant());
-    }
-
-    private void recordManagerLoss(String manager, Instant earliestDeadline) {
-        if (clusterSize >= Timing.LARGE_CLUSTER) {
-            Instant now = clock.instant();
-            Instant until = now.plus(timing.longestDeadline(clusterSize)).plus(reconnectTime());
-            losses.record(manager, now, earliestDeadline, until);
+    public void update(Collection<Node> nodes) {
+        Instant now = clock.instant();
+        int counted = 0;
+        int silent = 0;
+        for (Node node : nodes) {
+            if (node.isActive() && node.hasAgent() && !node.maySleep()) {
+                Duration silence = pauses.runningTime(silentSince(node.id()), now);
+                if (silence.compareTo(MAX_WAIT) < 0) {
+                    counted++;
+                    silent += silence.compareTo(leaseOf(node.id()).overdueAfter()) < 0 ? 0 : 1;
+                }
+            }
         }
+
+        boolean isMassFailure = silent >= MIN_MASS_FAILURE && silent > counted / MASS_FAILURE_DIVISOR;
+        if (isMassFailure && !isMassFailure()) {
+            String message =
+                    "Mass failure: {0} of {1} nodes are silent; not removing, replacing or skipping any of them";
+            LOGGER.log(Level.WARNING, message, silent, counted);
+        } else if (!isMassFailure && isMassFailure()) {
+            LOGGER.log(Level.INFO, "The mass failure has ended; {0} of {1} nodes are silent", silent, counted);
+        }
+        census = new Census(now, Lease.forCluster(nodes.size()), isMassFailure ? now : census.massFailureAt());
     }
 
-    /** Returns the time in which a node that no manager has refused reconnects and sends a heartbeat. */
-    private Duration reconnectTime() {
-        return Timing.reconnectSpread(clusterSize).plus(timing.heartbeatInterval());
-    }
-
-    /** Extends the deadlines by the {@link Timing#slack} with which the agents wait for their manager. */
-    public void setClusterSize(int nodes) {
-        clusterSize = nodes;
-    }
-
-    private void extendOverload(Instant now, boolean shedding) {
-        Duration backoff = shedding ? Timing.maxRetryDelay(clusterSize).plus(timing.offlineAfter()) : reconnectTime();
-        overloads.extend(now, now.plus(backoff));
-    }
-
-    /** Records that this manager has not run for a while, so that signs of life may still be waiting for it. */
+    /** Records that this manager has not run for the given time until now. */
     public void recordPause(Duration pause) {
         Instant now = clock.instant();
-        pauses.extend(now.minus(pause), now.plus(timing.heartbeatInterval()));
-        // Agents that have lost their streams meanwhile are backing off.
-        overloads.extend(now.minus(pause), now.plus(reconnectTime()));
+        pauses.record(now.minus(pause), now);
     }
 
-    /**
-     * Returns how long a node may go without a sign of life. That is the time that it needs to get one to all managers
-     * even if its own manager fails, so it depends on how often the node reports. An idle node gets one probe interval more
-     * unless the other managers have confirmed its silence, because one of them may have failed to share an answer.
-     */
-    public Duration deadline(NodeId node) {
+    /** Returns the lease that a node was last granted. One that has sent no heartbeat has an ordinary lease. */
+    public Lease leaseOf(NodeId node) {
         LastHeartbeat last = heartbeats.get(node);
-        if (last == null) {
-            return clusterSize < Timing.LARGE_CLUSTER
-                    ? timing.offlineAfter().plus(Timing.slack(clusterSize))
-                    : timing.longestDeadline(clusterSize);
-        }
-        if (last.heartbeat().canFailOver()) {
-            return timing.failoverAfter();
-        }
-        if (last.isSparse()) {
-            return Timing.slack(clusterSize).plus(timing.sparseOfflineAfter());
-        }
-        return Timing.slack(clusterSize)
-                .plus(mayMissAnswer(node, last) ? timing.maxOfflineAfter() : timing.offlineAfter());
-    }
-
-    /** Returns whether an answer may have been lost by another manager, or by this one before it restarted. */
-    private boolean mayMissAnswer(NodeId node, LastHeartbeat last) {
-        return last.heartbeat().hasOnlyIdleTunnels()
-                && (last.at().isBefore(startedAt) || !confirmations.isConfirmed(node, last.at()));
+        return last == null ? census.ordinaryLease() : last.lease();
     }
 
     /**
@@ -458,12 +378,9 @@ public final class NodePresenceTracker {
         return last == null ? missingSince.computeIfAbsent(node, id -> clock.instant()) : last.at();
     }
 
-    /**
-     * Returns the time since a node's last heartbeat. If there was none, counts from when this manager began tracking
-     * the node.
-     */
+    /** Returns how long this manager has run since {@link #silentSince}. */
     public Duration silence(NodeId node) {
-        return Duration.between(silentSince(node), clock.instant());
+        return pauses.runningTime(silentSince(node), clock.instant());
     }
 
     public void retain(Predicate<NodeId> isMember) {
@@ -472,30 +389,26 @@ public final class NodePresenceTracker {
                 .filter(isMember.negate())
                 .collect(Collectors.toSet());
         if (!departed.isEmpty()) {
-            Stream.of(heartbeats, idleHeartbeats, pendingGossip, missingSince, pendingPairGossip, deviceSessions)
+            Stream.of(heartbeats, pendingGossip, missingSince, pendingPairGossip, deviceSessions)
                     .forEach(table -> table.keySet().removeAll(departed));
             pairs.removeAll(departed);
+            clones.removeAll(departed);
         }
-        confirmations.expire(clock.instant());
-        losses.expire(clock.instant());
     }
 
     /**
      * Forwards newly received node heartbeats to the other managers. A newly started manager also requests all
-     * heartbeats that the others know. It also reports the idle nodes that are suspect.
+     * heartbeats that the others know.
      */
     public void gossip(ReplicatedLog log) {
         Instant now = clock.instant();
-        if (!receivedGossip && Duration.between(startedAt, now).compareTo(timing.offlineAfter()) < 0) {
+        if (!receivedGossip && Duration.between(startedAt, now).compareTo(Lease.INITIAL.ttl()) < 0) {
             PresenceGossip.requestHeartbeats(log);
         }
-        if (hasUnsharedOverload.getAndSet(false)) {
-            PresenceGossip.sendOverload(log, hasUnsharedShedding.getAndSet(false));
-        }
+
         PresenceGossip.sendHeartbeats(log, drain(pendingGossip, (node, last) -> toGossip(node, last, now)));
         PresenceGossip.sendTunnelReports(
                 log, drain(pendingPairGossip, (node, reports) -> toGossip(node, reports, now)));
-        PresenceGossip.sendSuspects(log, idleSuspects(now).iterator());
     }
 
     /** Returns an iterator that removes each pending value when it reaches it. */
@@ -509,30 +422,17 @@ public final class NodePresenceTracker {
         long ageMillis = Duration.between(last.at(), now).toMillis();
         long runMillis = Duration.between(last.since(), last.at()).toMillis();
         return new HeartbeatEntry(
-                node, ageMillis, runMillis, last.receivedBy(), last.remoteAddress(), last.heartbeat());
+                node, ageMillis, runMillis, last.receivedBy(), last.sender(), last.heartbeat(), last.lease());
     }
 
     private static TunnelReportEntry toGossip(NodeId node, TimedTunnelReports reports, Instant now) {
         return new TunnelReportEntry(node, Duration.between(reports.at(), now).toMillis(), reports.tunnels());
     }
 
-    /** Omits nodes whose last heartbeat predates this process. The previous one may have received a later one. */
-    private List<NodeId> idleSuspects(Instant now) {
-        Instant from = Collections.max(List.of(now.minus(timing.offlineAfter()), startedAt));
-        Instant until = now.minus(timing.suspectAfter());
-        List<NodeId> suspects = new ArrayList<>();
-        idleHeartbeats.forEach((node, last) -> {
-            if (last.at().isAfter(from) && !last.at().isAfter(until)) {
-                suspects.add(node);
-            }
-        });
-        return suspects;
-    }
-
     /** Merges a datagram from another manager. Drops it if it is malformed. */
     public void onGossip(String sender, byte[] bytes) {
         Instant now = clock.instant();
-        confirmations.recordActivity(sender, now);
+
         PresenceGossip.Datagram datagram = PresenceGossip.decode(bytes).orElse(null);
         if (datagram instanceof PresenceGossip.Heartbeats batch) {
             onHeartbeats(sender, batch.heartbeats(), now);
@@ -542,12 +442,6 @@ public final class NodePresenceTracker {
                     recordPairs(entry.node(), now.minusMillis(Math.max(0, entry.ageMillis())), entry.tunnels());
                 }
             }
-        } else if (datagram instanceof PresenceGossip.Overload overload) {
-            extendOverload(now, overload.shedding());
-        } else if (datagram instanceof PresenceGossip.Suspects batch) {
-            batch.suspects().stream()
-                    .filter(this::isKnown)
-                    .forEach(node -> confirmations.recordSuspicion(sender, node, now));
         }
     }
 
@@ -561,8 +455,8 @@ public final class NodePresenceTracker {
             Instant at = now.minusMillis(Math.max(0, entry.ageMillis()));
             Instant since = at.minusMillis(Math.max(0, entry.onlineMillis()));
             String by = entry.receivedBy() == null ? sender : entry.receivedBy();
-            var unused =
-                    merge(entry.node(), new LastHeartbeat(at, since, by, entry.remoteAddress(), entry.heartbeat()));
+            var unused = merge(
+                    entry.node(), new LastHeartbeat(at, since, by, entry.sender(), entry.heartbeat(), entry.lease()));
         }
     }
 }

@@ -5,6 +5,7 @@ import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
+import io.wgfabric.protocol.internal.wire.Lease;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -27,12 +28,7 @@ final class PresenceGossip {
     /** The fields of all kinds, for decoding. */
     private record AnyDatagram(
             @Nullable List<HeartbeatEntry> heartbeats,
-            @Nullable List<TunnelReportEntry> tunnels,
-            @Nullable List<NodeId> suspects,
-            @Nullable Boolean shedding) {}
-
-    /** A manager's statement that it delays or sheds new connections. */
-    record Overload(boolean shedding) implements Datagram {}
+            @Nullable List<TunnelReportEntry> tunnels) {}
 
     /** An empty list requests all heartbeats that the receiver knows. */
     record Heartbeats(List<HeartbeatEntry> heartbeats) implements Datagram {
@@ -47,31 +43,26 @@ final class PresenceGossip {
         }
     }
 
-    /** A manager's statement that it has no recent evidence of these idle nodes. */
-    record Suspects(List<NodeId> suspects) implements Datagram {
-        Suspects {
-            suspects = List.copyOf(suspects);
-        }
-    }
-
     /**
      * A node's latest heartbeat.
      *
      * @param ageMillis the heartbeat's age when the datagram was sent
      * @param onlineMillis how long heartbeats had been arriving without a gap
      * @param receivedBy the manager that received it; null for the sender
-     * @param remoteAddress the source address seen by that manager; null if there is none
+     * @param sender null for the heartbeat of a manager without an agent
      */
     record HeartbeatEntry(
             NodeId node,
             long ageMillis,
             long onlineMillis,
             @Nullable String receivedBy,
-            @Nullable String remoteAddress,
-            Heartbeat heartbeat) {
+            NodePresenceTracker.@Nullable Sender sender,
+            Heartbeat heartbeat,
+            Lease lease) {
         HeartbeatEntry {
             Objects.requireNonNull(node);
             Objects.requireNonNull(heartbeat);
+            Objects.requireNonNull(lease);
         }
     }
 
@@ -93,20 +84,12 @@ final class PresenceGossip {
         log.broadcast(Json.write(new Heartbeats(List.of())));
     }
 
-    static void sendOverload(ReplicatedLog log, boolean shedding) {
-        log.broadcast(Json.write(new Overload(shedding)));
-    }
-
     static void sendHeartbeats(ReplicatedLog log, Iterator<HeartbeatEntry> entries) {
         send(log, entries, HEARTBEATS_PER_DATAGRAM, Heartbeats::new);
     }
 
     static void sendTunnelReports(ReplicatedLog log, Iterator<TunnelReportEntry> entries) {
         send(log, entries, NODES_PER_DATAGRAM, TunnelReports::new);
-    }
-
-    static void sendSuspects(ReplicatedLog log, Iterator<NodeId> suspects) {
-        send(log, suspects, NODES_PER_DATAGRAM, Suspects::new);
     }
 
     /** Takes the entries of one datagram at a time, so that a failed broadcast leaves the others untouched. */
@@ -128,13 +111,7 @@ final class PresenceGossip {
             if (any.heartbeats() != null) {
                 return Optional.of(new Heartbeats(any.heartbeats()));
             }
-            if (any.tunnels() != null) {
-                return Optional.of(new TunnelReports(any.tunnels()));
-            }
-            if (any.shedding() != null) {
-                return Optional.of(new Overload(any.shedding()));
-            }
-            return Optional.ofNullable(any.suspects()).map(Suspects::new);
+            return Optional.ofNullable(any.tunnels()).map(TunnelReports::new);
         } catch (JacksonException e) {
             return Optional.empty();
         }

@@ -2,8 +2,8 @@ package io.wgfabric.core.internal.presence;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.net.TunnelStatus;
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
+import io.wgfabric.protocol.internal.wire.Lease;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -48,19 +48,15 @@ final class TunnelStatusTable {
         Instant updatedAt = Instant.MIN;
     }
 
-    private final Timing timing;
     private final Map<NodeId, Row> rows = new HashMap<>();
     private int size;
-
-    TunnelStatusTable(Timing timing) {
-        this.timing = timing;
-    }
 
     /**
      * Stores the reports in a node's heartbeat. Tunnels that {@link Heartbeat#tunnels} would have listed have gone idle, and
      * are removed. Unknown peers are ignored, so that a sender cannot fill the table.
      */
-    synchronized void replace(NodeId node, Instant at, List<TunnelStatus> reports, Predicate<NodeId> isKnown) {
+    synchronized void replace(
+            NodeId node, Instant at, Lease lease, List<TunnelStatus> reports, Predicate<NodeId> isKnown) {
         Row row = rows.computeIfAbsent(node, key -> new Row());
         if (at.isBefore(row.updatedAt)) {
             return;
@@ -68,8 +64,7 @@ final class TunnelStatusTable {
         row.updatedAt = at;
         // Each of the other reports should have been sent again twice by now.
         long heartbeats = 1L + row.byPeer.size() / (Heartbeat.MAX_TUNNELS - 1);
-        Instant stale =
-                at.minus(STALE_MARGIN).minus(timing.activeHeartbeatInterval().multipliedBy(2 * heartbeats));
+        Instant stale = at.minus(STALE_MARGIN).minus(lease.renewEvery().multipliedBy(2 * heartbeats));
         remove(
                 row,
                 report -> report.at().isBefore(stale)
@@ -87,7 +82,7 @@ final class TunnelStatusTable {
     /** Removes the reports of a node whose tunnels have all gone idle. */
     synchronized void clear(NodeId node, Instant at) {
         if (rows.containsKey(node)) {
-            replace(node, at, List.of(), peer -> true);
+            replace(node, at, Lease.INITIAL, List.of(), peer -> true);
         }
     }
 

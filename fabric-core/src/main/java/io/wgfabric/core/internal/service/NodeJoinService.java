@@ -27,7 +27,6 @@ import io.wgfabric.core.internal.manager.NetmapPublisher;
 import io.wgfabric.core.internal.manager.RejectedRequestAuditor;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
 import io.wgfabric.protocol.internal.crypto.JoinToken;
@@ -36,9 +35,11 @@ import io.wgfabric.protocol.internal.crypto.NodeIdentity;
 import io.wgfabric.protocol.internal.netmap.SignedNetmap;
 import io.wgfabric.protocol.internal.wire.JoinRequest;
 import io.wgfabric.protocol.internal.wire.JoinResponse;
+import io.wgfabric.protocol.internal.wire.Lease;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.security.PublicKey;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
@@ -182,8 +183,8 @@ public final class NodeJoinService {
 
     /**
      * Removes the old ephemeral node that a joining node replaces. An example is a killed container that restarts with
-     * the same token and name. A token holder must not evict live nodes, so this waits until the old node either shows
-     * a sign of life or misses its deadline. A replica of a service does not wait, because any name suits it.
+     * the same token and name. A token holder must not evict live nodes, so this waits until the old node either renews
+     * its lease or loses it. A replica of a service does not wait, because any name suits it.
      */
     private CompletionStage<Void> replacePredecessor(
             Actor actor, RequestId requestId, JoinNode command, NodePresenceTracker tracker, Instant start) {
@@ -201,7 +202,7 @@ public final class NodeJoinService {
         if (predecessor == null) {
             return CompletableFuture.completedFuture(null);
         }
-        if (tracker.isReplaceable(predecessor)) {
+        if (tracker.mayGiveUpOn(predecessor, Duration.ZERO)) {
             return removeIfAdmissible(actor, requestId, command, predecessor);
         }
         boolean isReplica = token.name() == null
@@ -210,10 +211,9 @@ public final class NodeJoinService {
         boolean isAlive = tracker.last(predecessor)
                 .filter(last -> last.at().isAfter(start))
                 .isPresent();
-        Instant deadline = start.plus(
-                        tracker.timing().longestDeadline(view.nodes().size()))
-                .plus(Timing.GOSSIP_INTERVAL);
-        return isReplica || isAlive || tracker.now().isAfter(deadline)
+        Instant deadline =
+                start.plus(Lease.forCluster(view.nodes().size()).ttl()).plus(Lease.RESPONSE_TIMEOUT);
+        return isReplica || isAlive || tracker.isMassFailure() || tracker.now().isAfter(deadline)
                 ? CompletableFuture.completedFuture(null)
                 : CompletableFuture.runAsync(() -> {}, NEXT_POLL)
                         .thenCompose(ignored -> replacePredecessor(actor, requestId, command, tracker, start));

@@ -20,8 +20,10 @@ import io.wgfabric.protocol.internal.wire.CertificateResponse;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import io.wgfabric.protocol.internal.wire.HeartbeatResponse;
 import io.wgfabric.protocol.internal.wire.JoinRequest;
+import io.wgfabric.protocol.internal.wire.Lease;
 import io.wgfabric.protocol.internal.wire.PresharedKeyRequest;
 import io.wgfabric.protocol.internal.wire.PresharedKeyResponse;
+import io.wgfabric.protocol.internal.wire.SetIpv6Request;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -65,9 +67,9 @@ class JsonTest {
                 .pendingHandshakes(List.of(GoldenFileFixtures.NODE))
                 .tunnels(List.of(TunnelStatus.direct(GoldenFileFixtures.NODE, 12L)))
                 .build());
-        values.add(new HeartbeatResponse(null, true, null, true, null, null));
+        values.add(new HeartbeatResponse(Lease.forCluster(30), null, null));
         values.add(new HeartbeatResponse(
-                new HeartbeatResponse.MonitoringAssignment(List.of(), List.of()), false, null, null, null, null));
+                Lease.SHORT, new HeartbeatResponse.MonitoringAssignment(List.of(), List.of()), null));
         values.add(new CertificateRequest(GoldenFileFixtures.bytes(5, 5)));
         values.add(new CertificateResponse(GoldenFileFixtures.bytes(5, 6), List.of(CA)));
         values.add(new PresharedKeyRequest(List.of(pair)));
@@ -132,9 +134,9 @@ class JsonTest {
 
     @Test
     void ignoresUnknownFieldsOnlyWhenTolerant() {
-        byte[] newer = "{\"next\":{\"of\":[1]},\"probed\":true}".getBytes(StandardCharsets.UTF_8);
-        assertEquals(true, Json.readTolerant(newer, HeartbeatResponse.class).probed());
-        assertThrows(JacksonException.class, () -> Json.read(newer, HeartbeatResponse.class));
+        byte[] newer = "{\"next\":{\"of\":[1]},\"enabled\":true}".getBytes(StandardCharsets.UTF_8);
+        assertEquals(true, Json.readTolerant(newer, SetIpv6Request.class).enabled());
+        assertThrows(JacksonException.class, () -> Json.read(newer, SetIpv6Request.class));
     }
 
     record Scalars(

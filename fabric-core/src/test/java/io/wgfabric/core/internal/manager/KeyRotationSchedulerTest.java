@@ -19,7 +19,6 @@ import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.replica.ReplicatedStateView;
 import io.wgfabric.core.internal.state.TestStateMachine;
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.time.Duration;
 import java.time.Instant;
@@ -33,7 +32,7 @@ class KeyRotationSchedulerTest {
     private static final int BATCH_SIZE = 3;
 
     private final TestStateMachine commands = TestStateMachine.bootstrapped("10.0.0.0/24");
-    private final NodePresenceTracker presence = new NodePresenceTracker(() -> TestStateMachine.START, Timing.DEFAULT);
+    private final NodePresenceTracker presence = new NodePresenceTracker(() -> TestStateMachine.START);
     private final KeyRotationScheduler scheduler = new KeyRotationScheduler();
 
     @BeforeEach

@@ -17,7 +17,6 @@ import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.state.KeyRotation;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.RemovedNode;
-import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.command.Command;
@@ -31,9 +30,7 @@ import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.state.TestStateMachine;
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -43,10 +40,13 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests the Raft leader's time-based actions on nodes. The leader removes ephemeral nodes, ends quarantines and skips
@@ -63,7 +63,7 @@ class NodeExpiryAndRotationTest {
     @AutoClose
     private final FabricStateReplica fabric = FabricStateReplica.open(new InMemoryReplicatedLog(), clock);
 
-    private final NodePresenceTracker presence = new NodePresenceTracker(clock, Timing.DEFAULT);
+    private final NodePresenceTracker presence = new NodePresenceTracker(clock);
     private final LeaderControlLoop controller = new LeaderControlLoop(fabric, log(), presence, clock);
     private int requests;
 
@@ -94,6 +94,10 @@ class NodeExpiryAndRotationTest {
     }
 
     private void joinEphemeral(@Nullable Duration grace) {
+        joinEphemeral(grace, 1);
+    }
+
+    private void joinEphemeral(@Nullable Duration grace, int nodes) {
         TokenId token = TokenId.of(1);
         submit(new InternalCommand.CreateToken(
                 token,
@@ -110,9 +114,11 @@ class NodeExpiryAndRotationTest {
                 null,
                 null,
                 null));
-        submit(
-                new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"),
-                TestStateMachine.joinNode(token, 1, NodeRole.PEER));
+        for (int node = 1; node <= nodes; node++) {
+            submit(
+                    new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"),
+                    TestStateMachine.joinNode(token, node, NodeRole.PEER));
+        }
     }
 
     private void heartbeat() {
@@ -147,20 +153,6 @@ class NodeExpiryAndRotationTest {
     }
 
     @Test
-    void keepsEphemeralNodeWhileManagersShedConnections() {
-        joinEphemeral(null);
-        heartbeat();
-        for (long second = 0; second < 2 * GRACE.toSeconds(); second++) {
-            presence.recordOverload(/* shedding= */ true);
-            advance(Duration.ofSeconds(1));
-        }
-        assertTrue(isMember());
-
-        advance(Duration.ofMinutes(1));
-        assertFalse(isMember());
-    }
-
-    @Test
     void pauseOfTheLeaderDuringAPassDoesNotRemoveEphemeralNode() {
         joinEphemeral(null);
         heartbeat();
@@ -171,6 +163,7 @@ class NodeExpiryAndRotationTest {
         expiry.reconcile(fabric.view(), fabric.view().node(NODE).orElseThrow());
         assertTrue(isMember());
 
+        presence.update(fabric.view().nodes());
         expiry.beginPass();
         expiry.reconcile(fabric.view(), fabric.view().node(NODE).orElseThrow());
         assertFalse(isMember());
@@ -187,18 +180,98 @@ class NodeExpiryAndRotationTest {
     }
 
     @Test
-    void keepsEphemeralNodeWhileALostManagerMayHaveHeardFromIt() {
+    void keepsEphemeralNodeWhoseLeaseOutlastsItsGracePeriod() {
         joinEphemeral(ClusterLimits.MIN_EPHEMERAL_GRACE);
-        presence.recordHeartbeat(
-                NODE,
-                Heartbeat.builder(1, Revision.ZERO, Revision.ZERO, "1", "test")
-                        .tunnels(List.of())
-                        .build());
-        presence.onGossip("lost", "{\"heartbeats\":[]}".getBytes(StandardCharsets.UTF_8));
-        advance(Duration.ofSeconds(21));
+        heartbeat();
+        advance(Duration.ofSeconds(24));
         assertTrue(isMember());
         advance(Duration.ofSeconds(1));
         assertFalse(isMember());
+    }
+
+    /** Advances the clock while the nodes in a range renew their leases, and have applied every change. */
+    private void advanceWithHeartbeats(Duration duration, int firstNode, int lastNode) {
+        NodeId[] nodes =
+                IntStream.rangeClosed(firstNode, lastNode).mapToObj(NodeId::of).toArray(NodeId[]::new);
+        for (long second = 0; second < duration.toSeconds(); second++) {
+            reportConverged(List.of(), nodes);
+            advance(Duration.ofSeconds(1));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2, 2, false", "3, 3, true", "20, 4, false", "20, 5, true", "30, 10, true"})
+    void keepsEphemeralNodesOnlyIfManyAreOffline(int nodes, int failed, boolean isMassFailure) {
+        joinEphemeral(null, nodes);
+
+        advanceWithHeartbeats(GRACE.multipliedBy(2), failed + 1, nodes);
+
+        assertEquals(isMassFailure, presence.isMassFailure());
+        assertEquals(
+                isMassFailure ? nodes : nodes - failed, fabric.view().nodes().size());
+    }
+
+    @Test
+    void keepsTheFirstOfManyNodesWhoseLeasesRunOutOneByOne() {
+        joinEphemeral(ClusterLimits.MIN_EPHEMERAL_GRACE, 10);
+        for (int node = 1; node <= 10; node++) {
+            advanceWithHeartbeats(Duration.ofSeconds(1), node, 10);
+        }
+
+        advance(GRACE);
+
+        assertEquals(10, fabric.view().nodes().size());
+        assertEquals(NodePresenceTracker.Status.OFFLINE, presence.status(NODE));
+    }
+
+    @Test
+    void lastNodeToReturnFromAMassFailureGetsAFullGracePeriod() {
+        joinEphemeral(null, 10);
+        advance(GRACE.multipliedBy(2));
+
+        advanceWithHeartbeats(GRACE.minusSeconds(1), 2, 10);
+        assertFalse(presence.isMassFailure());
+        assertTrue(isMember());
+        advanceWithHeartbeats(Duration.ofSeconds(1), 2, 10);
+        assertFalse(isMember());
+    }
+
+    @Test
+    void massFailureDelaysRemovalByAtMostAnHour() {
+        joinEphemeral(null, 10);
+        controller.tick();
+
+        advance(Duration.ofHours(1).minusSeconds(1));
+        assertEquals(10, fabric.view().nodes().size());
+        advance(Duration.ofSeconds(1));
+        assertEquals(0, fabric.view().nodes().size());
+    }
+
+    @Test
+    void nodesThatAreLongGoneNeitherCauseNorHideAMassFailure() {
+        join(30);
+        advanceWithHeartbeats(Duration.ofMinutes(61), 1, 4);
+        assertFalse(presence.isMassFailure());
+
+        advanceWithHeartbeats(Duration.ofMinutes(1), 1, 1);
+        assertTrue(presence.isMassFailure());
+    }
+
+    @Test
+    void rotationSkipsNoNodeDuringAMassFailure() {
+        join(6);
+        submit(new Command.RotateNodeKey(NODE));
+        submit(
+                new Actor(Actor.Kind.PEER, NODE.text(), "192.0.2.1"),
+                new InternalCommand.PublishKey(NODE, InterfaceSlot.SPARE, TestStateMachine.key(9)));
+
+        advanceWithHeartbeats(LeaderControlLoop.PHASE_TIMEOUT.multipliedBy(3), 1, 3);
+        assertEquals(KeyRotation.Phase.MOVE_OUT, phase());
+
+        advanceWithHeartbeats(NodeKeyRotationController.SKIP_AFTER.minusSeconds(1), 1, 5);
+        assertEquals(KeyRotation.Phase.MOVE_OUT, phase());
+        advanceWithHeartbeats(Duration.ofSeconds(3), 1, 5);
+        assertEquals(KeyRotation.Phase.REKEY_MAIN, phase());
     }
 
     @Test
@@ -232,7 +305,7 @@ class NodeExpiryAndRotationTest {
     void gossipedHeartbeatResetsGracePeriod() {
         joinEphemeral(null);
         advance(GRACE.minusSeconds(10));
-        NodePresenceTracker other = new NodePresenceTracker(clock, Timing.DEFAULT);
+        NodePresenceTracker other = new NodePresenceTracker(clock);
         other.recordHeartbeat(
                 NODE,
                 Heartbeat.builder(1, Revision.ZERO, Revision.ZERO, "1", "test").build());
@@ -355,7 +428,7 @@ class NodeExpiryAndRotationTest {
                 new InternalCommand.PublishKey(NODE, InterfaceSlot.SPARE, TestStateMachine.key(9)));
         assertEquals(KeyRotation.Phase.MOVE_OUT, phase());
         Duration elapsed = Duration.ZERO;
-        while (elapsed.compareTo(Timing.DEFAULT.rotationSkipAfter().minusSeconds(1)) < 0) {
+        while (elapsed.compareTo(NodeKeyRotationController.SKIP_AFTER.minusSeconds(1)) < 0) {
             reportConverged(List.of(silent), NODE, online);
             advance(Duration.ofSeconds(1));
             elapsed = elapsed.plusSeconds(1);
@@ -370,26 +443,8 @@ class NodeExpiryAndRotationTest {
     }
 
     @Test
-    void scansLargeClusterOncePerSecond() {
-        submit(new Command.AddPool(Prefix.parse("10.1.0.0/16")));
-        join(Timing.LARGE_CLUSTER);
-        submit(new Command.QuarantineNode(NODE, "odd", Duration.ofMinutes(1)));
-        now = now.plusMillis(59_800);
-        controller.tick();
-
-        now = now.plusMillis(400);
-        controller.tick();
-        assertTrue(fabric.view().node(NODE).orElseThrow().isQuarantined());
-
-        now = now.plusMillis(600);
-        controller.tick();
-        assertTrue(fabric.view().node(NODE).orElseThrow().isActive());
-    }
-
-    @Test
-    void scansLargeClusterOnEveryTickDuringRotation() {
-        submit(new Command.AddPool(Prefix.parse("10.1.0.0/16")));
-        join(Timing.LARGE_CLUSTER);
+    void ticksFasterDuringRotation() {
+        join(3);
         assertFalse(controller.needsFastTicks());
         submit(new Command.RotateNodeKey(NODE));
         submit(

@@ -26,11 +26,11 @@ import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.state.TestStateMachine;
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.wire.AgentlessDeviceStatus;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import io.wgfabric.protocol.internal.wire.HeartbeatResponse;
+import io.wgfabric.protocol.internal.wire.Lease;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -60,7 +60,7 @@ class RouteFailoverPlannerTest {
     @AutoClose
     private final FabricStateReplica fabric = FabricStateReplica.open(new InMemoryReplicatedLog(), () -> now);
 
-    private final NodePresenceTracker presence = new NodePresenceTracker(() -> now, Timing.DEFAULT);
+    private final NodePresenceTracker presence = new NodePresenceTracker(() -> now);
     private final Set<NodeId> linkDown = new HashSet<>();
     private final Map<NodeId, Instant> handshakes = new HashMap<>();
     private int requests;
@@ -99,7 +99,9 @@ class RouteFailoverPlannerTest {
         for (int second = 0; second < seconds; second++) {
             now = now.plusSeconds(1);
             for (NodeId node : online) {
-                presence.recordHeartbeat(node, heartbeatOf(node));
+                Heartbeat heartbeat = heartbeatOf(node);
+                presence.recordHeartbeat(
+                        node, null, heartbeat, heartbeat.forwarding() == null ? Lease.INITIAL : Lease.SHORT);
             }
             new RouteFailoverPlanner(fabric.view(), presence).plan().forEach(this::submit);
         }

@@ -14,8 +14,8 @@ import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.state.TestStateMachine;
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
+import io.wgfabric.protocol.internal.wire.Lease;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -52,7 +52,7 @@ class ServiceReplicaControllerTest {
     }
 
     private void startManager() {
-        presence = new NodePresenceTracker(clock, Timing.DEFAULT);
+        presence = new NodePresenceTracker(clock);
         controller = new ServiceReplicaController(new CommandSubmitter(fabric, clock), presence);
     }
 
@@ -66,12 +66,12 @@ class ServiceReplicaControllerTest {
 
     private boolean isListedAfter(Heartbeat.Builder heartbeat) {
         now = now.plusMillis(1);
-        presence.recordHeartbeat(NODE, heartbeat.build());
+        presence.recordHeartbeat(NODE, null, heartbeat.build(), Lease.SHORT);
         return isListedAfter(Duration.ZERO);
     }
 
     private boolean isListedAfterSiblingReports() {
-        presence.recordHeartbeat(NodeId.of(2), announcing(ORDERS).build());
+        presence.recordHeartbeat(NodeId.of(2), null, announcing(ORDERS).build(), Lease.SHORT);
         return isListedAfter(Duration.ZERO);
     }
 
@@ -98,7 +98,7 @@ class ServiceReplicaControllerTest {
         startManager();
         assertTrue(isListedAfter(Duration.ofHours(1)));
         assertTrue(isListedAfterSiblingReports());
-        now = now.plus(Timing.DEFAULT.offlineAfter());
+        now = now.plus(Lease.INITIAL.ttl());
         assertFalse(isListedAfterSiblingReports());
     }
 

@@ -15,7 +15,6 @@ import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.state.TestStateMachine;
-import io.wgfabric.protocol.internal.Timing;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -37,7 +36,7 @@ class SigningKeyControllerTest {
     private final FabricStateReplica fabric = FabricStateReplica.open(log, clock);
 
     private final LeaderControlLoop controller =
-            new LeaderControlLoop(fabric, log, new NodePresenceTracker(clock, Timing.DEFAULT), clock);
+            new LeaderControlLoop(fabric, log, new NodePresenceTracker(clock), clock);
     private int requests;
 
     private void submit(Command command) {

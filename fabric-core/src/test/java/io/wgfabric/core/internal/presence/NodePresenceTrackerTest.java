@@ -8,16 +8,12 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.node.TrafficStats;
 import io.wgfabric.core.internal.presence.NodePresenceTracker.Status;
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
-import java.nio.charset.StandardCharsets;
+import io.wgfabric.protocol.internal.wire.Lease;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
-import java.util.function.IntPredicate;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -25,9 +21,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 class NodePresenceTrackerTest {
     private static final NodeId NODE = NodeId.of(1);
 
+    private static final Lease LEASE = Lease.INITIAL;
+
     private Instant now = Instant.parse("2026-01-01T00:00:00Z");
     private final InstantSource clock = () -> now;
-    private final NodePresenceTracker presence = new NodePresenceTracker(clock, Timing.DEFAULT);
+    private final NodePresenceTracker presence = new NodePresenceTracker(clock);
 
     private static Heartbeat heartbeat(long revision) {
         return Heartbeat.builder(1, new Revision(revision), new Revision(revision), "0", "kernel")
@@ -35,60 +33,48 @@ class NodePresenceTrackerTest {
                 .build();
     }
 
-    @Test
-    void silentNodeBecomesSuspectThenOffline() {
-        presence.recordHeartbeat(NODE, heartbeat(1));
+    @ParameterizedTest
+    @CsvSource({"0, 14000, 24000", "30, 14300, 24600", "10000, 114000, 224000"})
+    void silentNodeBecomesSuspectThenOffline(int clusterSize, long suspectMillis, long offlineMillis) {
+        Instant start = now;
+        presence.recordHeartbeat(NODE, null, heartbeat(1), Lease.forCluster(clusterSize));
+
+        now = start.plusMillis(suspectMillis - 1);
         assertEquals(Status.ONLINE, presence.status(NODE));
-        now = now.plus(Timing.DEFAULT.suspectAfter());
+        now = start.plusMillis(suspectMillis);
         assertEquals(Status.SUSPECT, presence.status(NODE));
-        now = now.plus(Timing.DEFAULT.offlineAfter());
+        now = start.plusMillis(offlineMillis - 1);
+        assertEquals(Status.SUSPECT, presence.status(NODE));
+        now = start.plusMillis(offlineMillis);
         assertEquals(Status.OFFLINE, presence.status(NODE));
-    }
-
-    @Test
-    void livenessSignalRefreshesAndGossipsLastHeartbeat() {
-        presence.confirmAlive(NODE, Duration.ZERO);
-        assertEquals(
-                Optional.empty(), presence.last(NODE), "a liveness signal before the first heartbeat must be ignored");
-        presence.recordHeartbeat(NODE, "192.0.2.7", heartbeat(7));
-        presence.gossip(ReplicatedLogStub.create(datagram -> {}));
-        Instant first = now;
-        now = now.plusSeconds(10);
-        presence.confirmAlive(NODE, Duration.ofSeconds(1));
-        presence.confirmAlive(NODE, Duration.ofSeconds(5));
-        NodePresenceTracker other = new NodePresenceTracker(clock, Timing.DEFAULT);
-        presence.gossip(ReplicatedLogStub.create(datagram -> other.onGossip("m1", datagram)));
-
-        assertEquals(
-                new NodePresenceTracker.LastHeartbeat(now.minusSeconds(1), first, "m1", "192.0.2.7", heartbeat(7)),
-                other.last(NODE).orElseThrow());
     }
 
     @Test
     void newManagerWaitsBeforeMarkingNodesOffline() {
         assertEquals(Status.SUSPECT, presence.status(NODE));
-        now = now.plus(Timing.DEFAULT.offlineAfter()).minusMillis(1);
+        now = now.plus(LEASE.ttl()).minusMillis(1);
         assertEquals(Status.SUSPECT, presence.status(NODE));
         now = now.plusMillis(1);
         assertEquals(Status.OFFLINE, presence.status(NODE));
     }
 
     @Test
-    void gossipPreservesHeartbeatAge() {
-        NodePresenceTracker other = new NodePresenceTracker(clock, Timing.DEFAULT);
+    void gossipPreservesAgeSenderAndLease() {
+        NodePresenceTracker other = new NodePresenceTracker(clock);
         byte[][] sent = new byte[1][];
-        presence.recordHeartbeat(NODE, "192.0.2.7", heartbeat(7));
+        presence.recordHeartbeat(NODE, new NodePresenceTracker.Sender("192.0.2.7", "a"), heartbeat(7), Lease.SHORT);
         now = now.plusSeconds(2);
         presence.gossip(ReplicatedLogStub.create(datagram -> sent[0] = datagram));
         other.onGossip("m1", sent[0]);
         assertEquals(now.minusSeconds(2), other.last(NODE).orElseThrow().at());
         assertEquals(new Revision(7), other.last(NODE).orElseThrow().heartbeat().converged());
         assertEquals("192.0.2.7", other.last(NODE).orElseThrow().remoteAddress());
+        assertEquals(Lease.SHORT, other.leaseOf(NODE));
     }
 
     @Test
     void olderGossipDoesNotReplaceNewerHeartbeat() {
-        NodePresenceTracker other = new NodePresenceTracker(clock, Timing.DEFAULT);
+        NodePresenceTracker other = new NodePresenceTracker(clock);
         byte[][] sent = new byte[1][];
         presence.recordHeartbeat(NODE, heartbeat(1));
         now = now.plus(Duration.ofSeconds(3));
@@ -107,8 +93,7 @@ class NodePresenceTrackerTest {
     /** A pair of managers with a clock skew of one hour. They exchange heartbeats. */
     private final class SkewedManagers {
         private final NodePresenceTracker sender = presence;
-        private final NodePresenceTracker receiver =
-                new NodePresenceTracker(() -> now.plusSeconds(3600), Timing.DEFAULT);
+        private final NodePresenceTracker receiver = new NodePresenceTracker(() -> now.plusSeconds(3600));
 
         void gossip() {
             sender.gossip(ReplicatedLogStub.create(datagram -> receiver.onGossip("m1", datagram)));
@@ -116,7 +101,7 @@ class NodePresenceTrackerTest {
     }
 
     @Test
-    void detectsDisconnectWithinFifteenSecondsDespiteClockSkew() {
+    void leaseRunsOutOnTimeDespiteClockSkew() {
         SkewedManagers managers = new SkewedManagers();
         presence.recordHeartbeat(NODE, heartbeat(1));
         Instant disconnectedAt = now;
@@ -125,131 +110,10 @@ class NodePresenceTrackerTest {
         while (managers.receiver.status(NODE) != Status.OFFLINE) {
             now = now.plusMillis(250);
             managers.gossip();
-            assertTrue(now.isBefore(disconnectedAt.plusSeconds(15)), "node must be offline within 15 s");
+            assertTrue(!now.isAfter(disconnectedAt.plus(LEASE.ttl())), "node must be offline when its lease runs out");
         }
         assertEquals(Status.OFFLINE, presence.status(NODE));
         assertEquals("m1", managers.receiver.last(NODE).orElseThrow().receivedBy());
-    }
-
-    private static Heartbeat idleHeartbeat() {
-        return Heartbeat.builder(1, Revision.ZERO, Revision.ZERO, "0", "kernel")
-                .tunnels(List.of())
-                .build();
-    }
-
-    /**
-     * Returns after how many seconds a second manager reports a node offline.
-     *
-     * @param firstManager runs once per second, and returns whether the gossip of {@link #presence} is delivered
-     */
-    private int secondsUntilOffline(Heartbeat last, String firstManagerId, IntPredicate firstManager) {
-        NodePresenceTracker second = new NodePresenceTracker(clock, Timing.DEFAULT);
-        // A newly started manager would keep requesting the full table.
-        now = now.plus(Timing.DEFAULT.offlineAfter());
-        presence.recordHeartbeat(NODE, last);
-        for (int seconds = 0; seconds < 60; seconds++) {
-            boolean delivered = firstManager.test(seconds);
-            presence.gossip(ReplicatedLogStub.create(datagram -> {
-                if (delivered) {
-                    second.onGossip(firstManagerId, datagram);
-                }
-            }));
-            second.retain(node -> true);
-            if (second.status(NODE) == Status.OFFLINE) {
-                return seconds;
-            }
-            assertEquals(seconds < 11 ? Status.ONLINE : Status.SUSPECT, second.status(NODE));
-            now = now.plusSeconds(1);
-        }
-        throw new AssertionError("the node never went offline");
-    }
-
-    @Test
-    void idleNodeGoesOfflineOnTimeWhileItsManagerRuns() {
-        assertEquals(14, secondsUntilOffline(idleHeartbeat(), "m1", seconds -> true));
-    }
-
-    @Test
-    void idleNodeGetsAnotherProbeIntervalWhenAManagerIsLost() {
-        assertEquals(22, secondsUntilOffline(idleHeartbeat(), "m1", seconds -> seconds < 8));
-    }
-
-    @Test
-    void idleNodeGetsAnotherProbeIntervalWhenOneProbeResultIsLost() {
-        IntPredicate losesResult = seconds -> {
-            if (seconds == 8) {
-                presence.confirmAlive(NODE, Duration.ZERO);
-            }
-            presence.recordHeartbeat(NodeId.of(2), heartbeat(1));
-            return seconds != 8 && seconds < 16;
-        };
-        assertEquals(22, secondsUntilOffline(idleHeartbeat(), "m1", losesResult));
-    }
-
-    @Test
-    void lostManagerExtendsNeitherItsOwnDeadlineNorThatOfAnActiveNode() {
-        assertEquals(14, secondsUntilOffline(idleHeartbeat(), NODE.text(), seconds -> seconds < 8));
-        assertEquals(14, secondsUntilOffline(heartbeat(1), "m1", seconds -> seconds < 8));
-    }
-
-    @Test
-    void nodeThatHasBecomeActiveIsNotReportedAsSuspect() {
-        now = now.plus(Timing.DEFAULT.offlineAfter());
-        NodeId stillIdle = NodeId.of(2);
-        presence.recordHeartbeat(NODE, idleHeartbeat());
-        presence.recordHeartbeat(stillIdle, idleHeartbeat());
-        now = now.plus(Timing.DEFAULT.suspectAfter());
-        presence.recordHeartbeat(NODE, heartbeat(1));
-
-        List<NodeId> suspects = new ArrayList<>();
-        presence.gossip(ReplicatedLogStub.create(datagram -> {
-            if (PresenceGossip.decode(datagram).orElseThrow() instanceof PresenceGossip.Suspects batch) {
-                suspects.addAll(batch.suspects());
-            }
-        }));
-
-        assertEquals(List.of(stillIdle), suspects);
-    }
-
-    @Test
-    void restartedManagerDoesNotConfirmEarlierSilence() {
-        presence.recordHeartbeat(NODE, idleHeartbeat());
-        now = now.plusSeconds(10);
-        NodePresenceTracker restarted = new NodePresenceTracker(clock, Timing.DEFAULT);
-        presence.gossip(ReplicatedLogStub.create(datagram -> restarted.onGossip("m2", datagram)));
-        now = now.plusSeconds(2);
-        presence.gossip(ReplicatedLogStub.create(datagram -> restarted.onGossip("m2", datagram)));
-        restarted.gossip(ReplicatedLogStub.create(datagram -> presence.onGossip("m1", datagram)));
-        presence.onGossip("m1", "{\"heartbeats\":[]}".getBytes(StandardCharsets.UTF_8));
-        now = now.plusSeconds(2);
-        assertEquals(Status.SUSPECT, presence.status(NODE));
-        assertEquals(Status.SUSPECT, restarted.status(NODE));
-    }
-
-    @Test
-    void managerThatWasLostEarlierDoesNotExtendDeadlines() {
-        presence.onGossip("m1", "{\"heartbeats\":[]}".getBytes(StandardCharsets.UTF_8));
-        now = now.plus(Timing.DEFAULT.offlineAfter());
-        presence.recordHeartbeat(NODE, idleHeartbeat());
-        now = now.plus(Timing.DEFAULT.offlineAfter());
-        assertEquals(Status.OFFLINE, presence.status(NODE));
-        presence.onGossip("m1", "{\"heartbeats\":[]}".getBytes(StandardCharsets.UTF_8));
-        assertEquals(Status.OFFLINE, presence.status(NODE), "the manager's return must not revive the node");
-    }
-
-    @Test
-    void reportOfAnEarlierSilenceConfirmsNothing() {
-        NodePresenceTracker other = new NodePresenceTracker(clock, Timing.DEFAULT);
-        now = now.plus(Timing.DEFAULT.offlineAfter());
-        presence.recordHeartbeat(NODE, idleHeartbeat());
-        Runnable gossip = () -> presence.gossip(ReplicatedLogStub.create(datagram -> other.onGossip("m1", datagram)));
-        gossip.run();
-        now = now.plusSeconds(11);
-        gossip.run();
-        presence.confirmAlive(NODE, Duration.ofSeconds(3));
-        gossip.run();
-        now = now.plusSeconds(11);
-        assertEquals(Status.SUSPECT, other.status(NODE));
     }
 
     @Test
@@ -260,7 +124,7 @@ class NodePresenceTrackerTest {
         Instant last = now;
         presence.gossip(ReplicatedLogStub.create(datagram -> {}));
         now = now.plusSeconds(60);
-        NodePresenceTracker restarted = new NodePresenceTracker(clock, Timing.DEFAULT);
+        NodePresenceTracker restarted = new NodePresenceTracker(clock);
         assertEquals(Status.SUSPECT, restarted.status(NODE));
 
         restarted.gossip(ReplicatedLogStub.create(datagram -> presence.onGossip("m2", datagram)));
@@ -274,15 +138,15 @@ class NodePresenceTrackerTest {
 
     @Test
     void onlinePeriodContinuesAcrossManagers() {
-        NodePresenceTracker other = new NodePresenceTracker(clock, Timing.DEFAULT);
+        NodePresenceTracker other = new NodePresenceTracker(clock);
         Instant start = now;
         presence.recordHeartbeat(NODE, heartbeat(1));
         presence.gossip(ReplicatedLogStub.create(datagram -> other.onGossip("m1", datagram)));
-        now = now.plus(Timing.DEFAULT.offlineAfter());
+        now = now.plus(LEASE.ttl());
         other.recordHeartbeat(NODE, heartbeat(1));
         assertEquals(start, other.last(NODE).orElseThrow().since());
         assertEquals(null, other.last(NODE).orElseThrow().receivedBy());
-        now = now.plus(Timing.DEFAULT.offlineAfter()).plusMillis(1);
+        now = now.plus(LEASE.ttl()).plusMillis(1);
         other.recordHeartbeat(NODE, heartbeat(1));
         assertEquals(now, other.last(NODE).orElseThrow().since(), "an offline gap must start a new online period");
     }
@@ -291,25 +155,26 @@ class NodePresenceTrackerTest {
     void newNodeIsNotImmediatelyOffline() {
         now = now.plusSeconds(3600);
         assertEquals(Status.SUSPECT, presence.status(NODE));
-        now = now.plus(Timing.DEFAULT.offlineAfter());
+        now = now.plus(LEASE.ttl());
         assertEquals(Status.OFFLINE, presence.status(NODE));
         presence.retain(node -> false);
         assertEquals(Status.SUSPECT, presence.status(NODE), "a new node with the same ID must start as suspect");
     }
 
     @Test
-    void nodeThatTakesPartInFailoverHasShorterDeadline() {
-        NodeId router = NodeId.of(7);
-        presence.recordHeartbeat(
-                router,
-                Heartbeat.builder(1, Revision.ZERO, Revision.ZERO, "1", "test")
-                        .forwarding(new Heartbeat.ForwardingReport(List.of(), List.of()))
-                        .build());
+    void shortLeaseEndsSoonButNodeIsGivenUpOnlyAfterAnOrdinaryOne() {
+        presence.recordHeartbeat(NODE, null, heartbeat(1), Lease.SHORT);
 
         now = now.plusMillis(5_999);
-        assertEquals(NodePresenceTracker.Status.ONLINE, presence.status(router));
+        assertFalse(presence.isOffline(NODE));
         now = now.plusMillis(1);
-        assertEquals(NodePresenceTracker.Status.OFFLINE, presence.status(router));
+        assertTrue(presence.isOffline(NODE));
+
+        presence.update(List.of());
+        assertFalse(presence.mayGiveUpOn(NODE, Duration.ZERO));
+        now = now.plus(LEASE.ttl()).minusSeconds(6);
+        presence.update(List.of());
+        assertTrue(presence.mayGiveUpOn(NODE, Duration.ZERO));
     }
 
     @Test
@@ -319,11 +184,8 @@ class NodePresenceTrackerTest {
                 heartbeat(1).toBuilder()
                         .traffic(new TrafficStats(47L, 60L, 1, 2))
                         .build());
-        for (int i = 0; i < 10; i++) {
-            now = now.plusMillis(9_500);
-            presence.confirmAlive(NODE, Duration.ZERO);
-        }
-        NodePresenceTracker other = new NodePresenceTracker(clock, Timing.DEFAULT);
+        now = now.plusSeconds(95);
+        NodePresenceTracker other = new NodePresenceTracker(clock);
         presence.gossip(ReplicatedLogStub.create(datagram -> other.onGossip("m1", datagram)));
         var last = other.last(NODE).orElseThrow();
         assertEquals(new TrafficStats(142L, 155L, 1, 2), last.heartbeatAsOf(now).traffic());
@@ -334,170 +196,19 @@ class NodePresenceTrackerTest {
     }
 
     @Test
-    void overloadOfAnyManagerExcusesOnlyNewSilence() {
-        NodeId longGone = NodeId.of(2);
-        presence.recordHeartbeat(longGone, heartbeat(1));
-        now = now.plusSeconds(60);
+    void pauseOfTheManagerNeitherCountsAsSilenceNorRevivesANode() {
+        NodeId failed = NodeId.of(2);
+        presence.recordHeartbeat(failed, heartbeat(1));
+        now = now.plus(LEASE.ttl());
         presence.recordHeartbeat(NODE, heartbeat(1));
-        NodePresenceTracker other = new NodePresenceTracker(clock, Timing.DEFAULT);
-        other.recordOverload(/* shedding= */ true);
-        other.gossip(ReplicatedLogStub.create(datagram -> presence.onGossip("m2", datagram)));
-
-        now = now.plus(Timing.MAX_RETRY_DELAY);
-        assertEquals(Status.SUSPECT, presence.status(NODE));
-        assertEquals(Status.OFFLINE, presence.status(longGone));
-
-        now = now.plus(Timing.DEFAULT.offlineAfter());
-        assertEquals(Status.OFFLINE, presence.status(NODE));
-        assertFalse(presence.mayBeShed(NODE));
-    }
-
-    @ParameterizedTest
-    @CsvSource({"1, 300", "10000, 800"})
-    void endlessOverloadHidesAFailureOnlyForAWhile(int clusterSize, int seconds) {
-        presence.setClusterSize(clusterSize);
-        presence.recordHeartbeat(NODE, heartbeat(1));
-        for (int second = 0; second < seconds; second++) {
-            assertFalse(presence.isOffline(NODE));
-            presence.recordOverload(/* shedding= */ true);
-            now = now.plusSeconds(1);
-        }
-        assertTrue(presence.isOffline(NODE));
-        assertTrue(presence.mayBeShed(NODE), "an ephemeral node must not be removed yet");
-    }
-
-    @Test
-    void restartedManagerWaitsWhileOtherNodesAreStillReturning() {
-        presence.recordStart("m1", 10_000);
-        for (int id = 1; id <= 6; id++) {
-            assertEquals(Status.SUSPECT, presence.status(NodeId.of(id)));
-        }
-        for (int id = 2; id <= 5; id++) {
-            now = now.plusSeconds(70);
-            assertEquals(Status.SUSPECT, presence.status(NODE));
-            presence.recordHeartbeat(NodeId.of(id), heartbeat(1));
+        for (int i = 0; i < 2; i++) {
+            now = now.plusSeconds(31);
+            presence.recordPause(Duration.ofSeconds(30));
         }
 
-        now = now.plusSeconds(70);
-        presence.recordHeartbeat(NodeId.of(2), heartbeat(1));
-        assertEquals(Status.SUSPECT, presence.status(NodeId.of(7)));
-        presence.recordHeartbeat(NodeId.of(7), heartbeat(1));
-        now = now.plusSeconds(15);
-        assertEquals(
-                Status.OFFLINE, presence.status(NODE), "neither a second return nor a join should extend the wait");
-
-        presence.recordHeartbeat(NodeId.of(6), heartbeat(1));
-        assertEquals(Status.OFFLINE, presence.status(NODE));
-    }
-
-    /** Records heartbeats that another manager has received and shared, a second ago. */
-    private void receiveVia(String manager, NodePresenceTracker receiver, int... nodes) {
-        var sender = new NodePresenceTracker(clock, Timing.DEFAULT);
-        for (int node : nodes) {
-            sender.recordHeartbeat(NodeId.of(node), heartbeat(1));
-        }
-        sender.gossip(ReplicatedLogStub.create(datagram -> receiver.onGossip(manager, datagram)));
-        now = now.plusSeconds(1);
-    }
-
-    @Test
-    void largeClusterWaitsWhileNodesOfLostManagerAreStillReturning() {
-        presence.setClusterSize(10_000);
-        receiveVia("m2", presence, 1, 2, 3, 4);
-        presence.recordManagerLoss("m2");
-        now = now.plusSeconds(60);
-        for (int id = 2; id <= 4; id++) {
-            now = now.plusSeconds(70);
-            assertEquals(Status.SUSPECT, presence.status(NODE));
-            receiveVia("m2", presence, id);
-        }
-
-        now = now.plusSeconds(70);
-        receiveVia("m2", presence, 2);
-        now = now.plusSeconds(15);
-        assertEquals(Status.OFFLINE, presence.status(NODE), "a second return should not extend the wait");
-    }
-
-    @Test
-    void lostManagerExcusesNeitherItselfNorNodesOfOtherManagers() {
-        NodeId manager = NodeId.of(2);
-        presence.setClusterSize(10_000);
-        receiveVia(manager.text(), presence, 1, 2);
-        receiveVia("m3", presence, 3);
-        presence.recordManagerLoss(manager.text());
-
-        now = now.plusSeconds(30);
-        assertEquals(Status.SUSPECT, presence.status(NODE));
-        assertEquals(Status.OFFLINE, presence.status(manager));
-        assertEquals(Status.OFFLINE, presence.status(NodeId.of(3)));
-    }
-
-    @Test
-    void managerThatKeepsFailingDoesNotHideFailedNode() {
-        presence.setClusterSize(10_000);
-        receiveVia("m2", presence, 1);
-        presence.recordManagerLoss("m2");
-        now = now.plusSeconds(100);
-        presence.recordManagerLoss("m2");
-        assertEquals(Status.OFFLINE, presence.status(NODE));
-    }
-
-    @Test
-    void restartedManagerWaitsForItsFormerNodesLikeTheOthers() {
-        receiveVia("m2", presence, 1);
-        now = now.plusSeconds(60);
-        var restarted = new NodePresenceTracker(clock, Timing.DEFAULT);
-        restarted.recordStart("m2", 10_000);
-        restarted.gossip(ReplicatedLogStub.create(datagram -> presence.onGossip("m2", datagram)));
-        presence.gossip(ReplicatedLogStub.create(datagram -> restarted.onGossip("m1", datagram)));
-
-        assertEquals("m2", restarted.last(NODE).orElseThrow().receivedBy());
-        assertEquals(Status.SUSPECT, restarted.status(NODE));
-    }
-
-    @Test
-    void lostManagerDoesNotDelayDetectionInSmallCluster() {
-        presence.setClusterSize(30);
-        receiveVia("m2", presence, 1);
-        presence.recordManagerLoss("m2");
-        now = now.plus(Timing.DEFAULT.offlineAfter());
-        assertEquals(Status.OFFLINE, presence.status(NODE));
-    }
-
-    @Test
-    void pausedManagerWaitsForPendingHeartbeats() {
-        presence.recordHeartbeat(NODE, heartbeat(1));
-        now = now.plusSeconds(30);
-        presence.recordPause(Duration.ofSeconds(30));
-        assertEquals(Status.SUSPECT, presence.status(NODE));
-
-        now = now.plus(Timing.DEFAULT.heartbeatInterval());
-        assertEquals(Status.OFFLINE, presence.status(NODE));
-    }
-
-    @Test
-    void briefDelayDoesNotPostponeDetection() {
-        presence.recordHeartbeat(NODE, heartbeat(1));
-        presence.recordOverload(/* shedding= */ false);
-        now = now.plus(Timing.DEFAULT.offlineAfter());
-        assertEquals(Status.OFFLINE, presence.status(NODE));
-    }
-
-    @Test
-    void sparselyProbedNodeOutlastsOneLostAnswer() {
-        Instant start = now;
-        presence.recordHeartbeat(
-                NODE,
-                heartbeat(1).toBuilder().tunnels(List.of()).sparseProbes(true).build());
-        Duration interval = Timing.DEFAULT.sparseProbeInterval().plus(Timing.PROBE_MARGIN);
-        now = now.plus(interval);
-        assertEquals(Status.ONLINE, presence.status(NODE));
-        now = now.plus(interval);
-        assertEquals(Status.SUSPECT, presence.status(NODE));
-
-        presence.confirmAlive(NODE, Duration.ZERO);
-        assertEquals(start, presence.last(NODE).orElseThrow().since());
-        now = now.plus(Timing.DEFAULT.sparseOfflineAfter());
+        assertEquals(Duration.ofSeconds(2), presence.silence(NODE));
+        assertEquals(Status.OFFLINE, presence.status(failed));
+        now = now.plus(LEASE.ttl()).minusSeconds(2);
         assertEquals(Status.OFFLINE, presence.status(NODE));
     }
 }

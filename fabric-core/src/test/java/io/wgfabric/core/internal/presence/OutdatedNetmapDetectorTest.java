@@ -12,7 +12,6 @@ import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.TrafficStats;
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
 import io.wgfabric.protocol.internal.netmap.Netmap;
@@ -20,6 +19,7 @@ import io.wgfabric.protocol.internal.netmap.NetmapSigner;
 import io.wgfabric.protocol.internal.netmap.NetmapWithDigest;
 import io.wgfabric.protocol.internal.netmap.PublishedNetmap;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
+import io.wgfabric.protocol.internal.wire.Lease;
 import java.security.KeyPair;
 import java.time.Duration;
 import java.time.Instant;
@@ -30,14 +30,14 @@ import org.junit.jupiter.api.Test;
 class OutdatedNetmapDetectorTest {
     private static final ClusterId CLUSTER = ClusterId.of(1);
     private static final NodeId NODE = NodeId.of(5);
+    private static final Duration GRACE = Lease.INITIAL.overdueAfter();
     private static final Instant START = Instant.parse("2026-03-01T12:00:00Z");
 
     private final NetmapSigner signer = signer();
-    private final OutdatedNetmapDetector detector = new OutdatedNetmapDetector(Timing.DEFAULT);
+    private final OutdatedNetmapDetector detector = new OutdatedNetmapDetector();
     private PublishedNetmap published = PublishedNetmap.of(netmap(1), signer);
     private Instant now = START;
     private long stateRevision = 1;
-    private boolean isSparse;
 
     private static NetmapSigner signer() {
         CertificateAuthority ca = CertificateAuthority.create(CLUSTER, KeyPairs.generateP256(), START);
@@ -60,24 +60,23 @@ class OutdatedNetmapDetectorTest {
         stateRevision = revision;
     }
 
-    private void sendHeartbeats(long applied, @Nullable Bytes digest, boolean direct, Duration period) {
+    private void sendHeartbeats(long applied, @Nullable Bytes digest, Duration period) {
         Revision revision = new Revision(applied);
         Heartbeat heartbeat = Heartbeat.builder(1, revision, revision, "1", "test")
                 .digest(digest)
                 .tunnels(List.of())
                 .traffic(new TrafficStats(null, null, 0, 0))
-                .sparseProbes(isSparse)
                 .build();
         Instant end = now.plus(period);
         while (now.isBefore(end)) {
             detector.onHeartbeat(
-                    NODE, heartbeat, direct, published, new StateVersion(1, new Revision(stateRevision)), now);
-            now = now.plus(Timing.DEFAULT.heartbeatInterval());
+                    NODE, heartbeat, GRACE, published, new StateVersion(1, new Revision(stateRevision)), now);
+            now = now.plus(Lease.INITIAL.renewEvery());
         }
     }
 
     private void sendHeartbeats(long applied, @Nullable Bytes digest) {
-        sendHeartbeats(applied, digest, true, Timing.DEFAULT.driftAfter().multipliedBy(3));
+        sendHeartbeats(applied, digest, GRACE.multipliedBy(3));
     }
 
     @Test
@@ -98,7 +97,7 @@ class OutdatedNetmapDetectorTest {
 
     @Test
     void reportsDifferentNetmapAfterGracePeriod() {
-        sendHeartbeats(1, digest(9), true, Timing.DEFAULT.driftAfter());
+        sendHeartbeats(1, digest(9), GRACE);
         assertNull(detector.describe(NODE));
         sendHeartbeats(1, digest(9));
         assertTrue(String.valueOf(detector.describe(NODE)).contains("its netmap at revision 1 of epoch 1 differs"));
@@ -108,34 +107,10 @@ class OutdatedNetmapDetectorTest {
     }
 
     @Test
-    void driftExpiresAfterNodeRecoversThroughAnotherManager() {
-        sendHeartbeats(1, digest(9));
-        Duration halfLifetime = OutdatedNetmapDetector.DIRECT_REPORT_LIFETIME.dividedBy(2);
-
-        sendHeartbeats(1, digest(1), false, halfLifetime);
-        assertNotNull(detector.describe(NODE));
-
-        sendHeartbeats(1, digest(1), false, halfLifetime);
-        assertNull(detector.describe(NODE));
-    }
-
-    @Test
-    void driftOfSparselyProbedNodeLastsUntilItsNextReport() {
-        isSparse = true;
-        sendHeartbeats(1, digest(9));
-
-        sendHeartbeats(1, digest(1), false, Timing.SPARSE_COPY_CYCLE);
-        assertNotNull(detector.describe(NODE));
-
-        sendHeartbeats(1, digest(1), false, OutdatedNetmapDetector.DIRECT_REPORT_LIFETIME);
-        assertNull(detector.describe(NODE));
-    }
-
-    @Test
     void reportsStaleNetmapAfterGracePeriod() {
         sendHeartbeats(1, digest(1));
         change(2);
-        sendHeartbeats(1, digest(1), true, Timing.DEFAULT.driftAfter());
+        sendHeartbeats(1, digest(1), GRACE);
         assertNull(detector.describe(NODE));
         sendHeartbeats(1, digest(1));
         assertTrue(
@@ -146,7 +121,7 @@ class OutdatedNetmapDetectorTest {
     void slightLagDuringFrequentChangesIsNotDrift() {
         for (int revision = 2; revision < 60; revision++) {
             change(revision);
-            sendHeartbeats(revision - 1, digest(revision - 1), true, Timing.DEFAULT.heartbeatInterval());
+            sendHeartbeats(revision - 1, digest(revision - 1), Lease.INITIAL.renewEvery());
         }
         assertNull(detector.describe(NODE));
         assertEquals(0, detector.count());
@@ -161,27 +136,17 @@ class OutdatedNetmapDetectorTest {
     }
 
     @Test
-    void gossipCannotHideDirectlyReportedDrift() {
-        for (int i = 0; i < 20; i++) {
-            sendHeartbeats(1, digest(9), true, Timing.DEFAULT.heartbeatInterval());
-            sendHeartbeats(1, digest(1), false, Timing.DEFAULT.heartbeatInterval());
-        }
-        assertEquals(1, detector.count());
-        assertTrue(String.valueOf(detector.describe(NODE)).contains("differs from this manager's"));
+    void forgetsRemovedNode() {
+        sendHeartbeats(1, digest(9));
+        assertNotNull(detector.describe(NODE));
         detector.retain(id -> false);
         assertNull(detector.describe(NODE));
     }
 
     @Test
     void countsNetmapsRejectedByNodes() {
-        Revision revision = new Revision(1);
         for (long total : new long[] {0, 2, 2, 5, 1}) {
-            Heartbeat heartbeat = Heartbeat.builder(1, revision, revision, "1", "test")
-                    .digest(digest(1))
-                    .rejectedNetmaps(total)
-                    .build();
-            detector.onHeartbeat(NODE, heartbeat, true, published, published.stateVersion(), now);
-            detector.onHeartbeat(NODE, heartbeat, false, published, published.stateVersion(), now);
+            detector.recordRejections(NODE, total, now);
         }
         // The agent's counter resets when it restarts.
         assertEquals(6, detector.rejectedCount());

@@ -29,14 +29,16 @@ class PresenceGossipTest {
 
     @Test
     void longListIsSplitAcrossDatagrams() {
-        List<NodeId> nodes = IntStream.rangeClosed(1, 501).mapToObj(NodeId::of).toList();
+        List<PresenceGossip.TunnelReportEntry> nodes = IntStream.rangeClosed(1, 501)
+                .mapToObj(id -> new PresenceGossip.TunnelReportEntry(NodeId.of(id), 0, List.of()))
+                .toList();
 
-        PresenceGossip.sendSuspects(log, nodes.iterator());
+        PresenceGossip.sendTunnelReports(log, nodes.iterator());
 
         assertEquals(
                 List.of(
-                        new PresenceGossip.Suspects(nodes.subList(0, 500)),
-                        new PresenceGossip.Suspects(nodes.subList(500, 501))),
+                        new PresenceGossip.TunnelReports(nodes.subList(0, 500)),
+                        new PresenceGossip.TunnelReports(nodes.subList(500, 501))),
                 sent.stream()
                         .map(bytes -> PresenceGossip.decode(bytes).orElseThrow())
                         .toList());
@@ -50,7 +52,7 @@ class PresenceGossipTest {
                 "[]",
                 "{\"heartbeats\":[{}]}",
                 "{}",
-                "{\"suspects\":null}",
+                "{\"tunnels\":null}",
                 "{\"tunnels\":[null]}",
                 "{\"new\":1}"
             })

@@ -10,8 +10,8 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.core.internal.log.ReplicatedLog;
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
+import io.wgfabric.protocol.internal.wire.Lease;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +25,7 @@ class TunnelStatusTableTest {
     private static final NodeId HUB = NodeId.of(9);
 
     private Instant now = Instant.parse("2026-01-01T00:00:00Z");
-    private final TunnelStatusTable table = new TunnelStatusTable(Timing.DEFAULT);
+    private final TunnelStatusTable table = new TunnelStatusTable();
 
     private static Heartbeat heartbeat(TunnelStatus... pairs) {
         return Heartbeat.builder(1, new Revision(1), new Revision(1), "1", "test")
@@ -34,7 +34,7 @@ class TunnelStatusTableTest {
     }
 
     private void report(NodeId node, TunnelStatus... reports) {
-        table.replace(node, now, List.of(reports), id -> true);
+        table.replace(node, now, Lease.INITIAL, List.of(reports), id -> true);
     }
 
     @Test
@@ -61,7 +61,7 @@ class TunnelStatusTableTest {
         Instant before = now;
         now = now.plusSeconds(6);
         report(ONE, viaHub(TWO, HUB));
-        table.replace(ONE, before, List.of(direct(TWO, 1L)), id -> true);
+        table.replace(ONE, before, Lease.INITIAL, List.of(direct(TWO, 1L)), id -> true);
 
         assertEquals(List.of(viaHub(TWO, HUB)), table.reportsOf(ONE, now));
     }
@@ -79,7 +79,7 @@ class TunnelStatusTableTest {
     @Test
     void ignoresReportsAboutUnknownNodes() {
         List<TunnelStatus> reports = List.of(direct(TWO, 1L), viaHub(HUB, TWO), direct(HUB, 2L));
-        table.replace(ONE, now, reports, HUB::equals);
+        table.replace(ONE, now, Lease.INITIAL, reports, HUB::equals);
 
         assertEquals(List.of(direct(HUB, 2L)), table.reportsOf(ONE, now));
     }
@@ -117,8 +117,8 @@ class TunnelStatusTableTest {
 
     @Test
     void gossipsPairReportsToOtherManagers() {
-        NodePresenceTracker sender = new NodePresenceTracker(() -> now, Timing.DEFAULT);
-        NodePresenceTracker receiver = new NodePresenceTracker(() -> now.plusSeconds(3_600), Timing.DEFAULT);
+        NodePresenceTracker sender = new NodePresenceTracker(() -> now);
+        NodePresenceTracker receiver = new NodePresenceTracker(() -> now.plusSeconds(3_600));
         List<byte[]> sent = new ArrayList<>();
         ReplicatedLog log = ReplicatedLogStub.create(sent::add);
         sender.recordHeartbeat(TWO, heartbeat());
@@ -142,7 +142,7 @@ class TunnelStatusTableTest {
 
     @Test
     void gossipForThousandNodesFitsDatagramLimit() {
-        NodePresenceTracker sender = new NodePresenceTracker(() -> now, Timing.DEFAULT);
+        NodePresenceTracker sender = new NodePresenceTracker(() -> now);
         TunnelStatus[] maxReports = LongStream.range(0, Heartbeat.MAX_TUNNELS)
                 .mapToObj(number -> viaHub(NodeId.of(number), NodeId.of(1_000)))
                 .toArray(TunnelStatus[]::new);
@@ -162,7 +162,7 @@ class TunnelStatusTableTest {
 
     @Test
     void dropsMalformedPairDatagram() {
-        NodePresenceTracker presence = new NodePresenceTracker(() -> now, Timing.DEFAULT);
+        NodePresenceTracker presence = new NodePresenceTracker(() -> now);
         for (String text : List.of("{", "{}", "{\"tunnels\":null}", "{\"tunnels\":[{\"node\":\"n-0000000000001\"}]}")) {
             presence.onGossip("m1", text.getBytes(java.nio.charset.StandardCharsets.UTF_8));
         }
@@ -171,8 +171,8 @@ class TunnelStatusTableTest {
 
     @Test
     void otherManagersLearnThatPairWentIdleWithoutExtraDatagram() {
-        NodePresenceTracker sender = new NodePresenceTracker(() -> now, Timing.DEFAULT);
-        NodePresenceTracker receiver = new NodePresenceTracker(() -> now, Timing.DEFAULT);
+        NodePresenceTracker sender = new NodePresenceTracker(() -> now);
+        NodePresenceTracker receiver = new NodePresenceTracker(() -> now);
         TunnelStatus relayed = TunnelStatus.relayed(TWO, TWO, TunnelStatus.Transport.TLS);
         sender.recordHeartbeat(TWO, heartbeat());
         sender.recordHeartbeat(ONE, heartbeat(relayed));

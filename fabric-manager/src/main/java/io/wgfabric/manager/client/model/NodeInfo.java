@@ -101,9 +101,6 @@ public record NodeInfo(
             String cause,
             @Nullable Instant statusUntil,
             @Nullable String by) {
-        /** The prefix of the warning that two hosts are running with the same node identity. */
-        public static final String CLONED_CAUSE_PREFIX = "runs in two places";
-
         public NodeStatus {
             statusSince = statusSince.truncatedTo(ChronoUnit.MILLIS);
         }

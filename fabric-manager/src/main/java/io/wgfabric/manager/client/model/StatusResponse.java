@@ -31,6 +31,8 @@ import org.jspecify.annotations.Nullable;
  * @param voters the IDs of the voting managers
  * @param nodes the node count per status, and {@code total}; active devices are not counted
  * @param degradedNodes the number of online nodes that cannot completely apply their configuration
+ * @param massFailure true while so many nodes are silent that managers remove, replace and skip none of them;
+ *     otherwise absent
  * @param tokens the number of stored join tokens, including unusable ones
  * @param pools the networks from which overlay addresses are allocated
  * @param engine the replication engine and its version, such as {@code jgroups-raft 1.1.4.Final}
@@ -56,6 +58,7 @@ public record StatusResponse(
         List<String> voters,
         SortedMap<String, Integer> nodes,
         int degradedNodes,
+        @Nullable Boolean massFailure,
         int tokens,
         List<Prefix> pools,
         String engine,

@@ -56,7 +56,6 @@ final class NetmapStreamResource {
                         position,
                         expires,
                         caGeneration,
-                        broadcaster.timing(),
                         output,
                         broadcaster.writers(),
                         metrics::recordFanOut,

@@ -14,12 +14,10 @@ import io.wgfabric.manager.internal.rest.routing.AccessRequirement;
 import io.wgfabric.manager.internal.rest.watch.FairConnectionLimiter;
 import io.wgfabric.manager.internal.rest.watch.IdleNodeUpdateScheduler;
 import io.wgfabric.manager.internal.rest.watch.NetmapStream;
-import io.wgfabric.manager.internal.rest.watch.NetmapStreamKeepalive;
 import io.wgfabric.manager.internal.rest.watch.NetmapUpdate;
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.netmap.NetmapFactory.Audience;
-import io.wgfabric.protocol.internal.wire.KeepaliveMode;
+import io.wgfabric.protocol.internal.wire.Lease;
 import io.wgfabric.protocol.internal.wire.ProbeMessages.ProbeInstruction;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -97,7 +95,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
     private final FairConnectionLimiter<NetmapStream> limiter;
     private final ScheduledExecutorService publisher;
 
-    /** Has its own thread, because agents leave a manager whose keepalives wait behind a large update. */
+    /** Has its own thread, so that a large update does not delay the checks of the streams. */
     private final ScheduledExecutorService keepalives =
             Executors.newSingleThreadScheduledExecutor(task -> daemon(task, "fabric-keepalive"));
 
@@ -105,6 +103,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
     private final AtomicBoolean publishing = new AtomicBoolean();
     private final Fabric.Subscription subscription;
     private final long stallNanos;
+    private final Duration keepaliveInterval;
 
     /** What the nodes of one audience have been sent. */
     private static final class Channel {
@@ -129,7 +128,8 @@ public final class NetmapUpdateSender implements AutoCloseable {
 
     private volatile @Nullable String unavailableReason;
 
-    NetmapUpdateSender(RestApiDependencies context, Duration stallTimeout, int maxStreams) {
+    NetmapUpdateSender(RestApiDependencies context, Duration stallTimeout, Duration keepaliveInterval, int maxStreams) {
+        this.keepaliveInterval = keepaliveInterval;
         this.context = context;
         limiter = new FairConnectionLimiter<>(maxStreams, MAX_STREAMS_PER_NODE, false);
         stallNanos = stallTimeout.toNanos();
@@ -139,7 +139,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
         int threads = Math.max(2, Math.min(4, Runtime.getRuntime().availableProcessors()));
         writers = Executors.newFixedThreadPool(threads, task -> daemon(task, "fabric-watch"));
         subscription = context.fabric().watch(view -> onStateChange());
-        var unused = keepalives.scheduleWithFixedDelay(this::tick, 500, 500, TimeUnit.MILLISECONDS);
+        var unused = keepalives.scheduleWithFixedDelay(this::tick, 1, 1, TimeUnit.SECONDS);
     }
 
     private static Thread daemon(Runnable task, String name) {
@@ -162,28 +162,12 @@ public final class NetmapUpdateSender implements AutoCloseable {
         return cas.newest() == 1 ? 1 : context.keyring().trustBundle().generationOf(certificate);
     }
 
-    Timing timing() {
-        return context.presence().timing();
-    }
-
     ExecutorService writers() {
         return writers;
     }
 
     boolean hasRoom(NodeId node) {
         return limiter.hasRoom(node.text());
-    }
-
-    /**
-     * Asks to {@linkplain NetmapStreamKeepalive probe} a node's streams. Returns whether the probes can replace further
-     * heartbeats.
-     */
-    boolean requestProbes(NodeId node, KeepaliveMode mode) {
-        boolean alive = false;
-        for (NetmapStream stream : limiter.ownedBy(node.text())) {
-            alive |= stream.prober().renewLease(mode, System.nanoTime());
-        }
-        return alive;
     }
 
     /** Sends a probe instruction on the node's streams to this manager, if it has any. */
@@ -320,6 +304,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
                 .orElse(null);
         for (NetmapStream stream : receivers) {
             if (deferral == null || !isIdle(view, stream.node()) || !canWait(stream, deferral)) {
+
                 stream.publish(update);
             }
         }
@@ -409,7 +394,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
         }
     }
 
-    /** Pings idle clients and drops stalled ones. Drops all clients if this manager has halted or has no leader. */
+    /** Sends keepalives, and drops stalled ones. Drops all clients if this manager has halted or has no leader. */
     private void tick() {
         try {
             String reason = checkAvailability();
@@ -432,7 +417,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
                 } else if (stream.isStalled(stallNanos)) {
                     stream.drop("watch client has read nothing for " + stallNanos / 1_000_000_000 + " s");
                 } else {
-                    stream.keepAlive(nanos, age -> context.presence().confirmAlive(stream.node(), age));
+                    stream.keepAlive(nanos, keepaliveInterval);
                 }
             }
         } catch (RuntimeException e) {
@@ -452,7 +437,8 @@ public final class NetmapUpdateSender implements AutoCloseable {
             leaderSeenNanos = now;
         }
         // Thousands of agents that reconnect would delay the election further.
-        Duration slack = Timing.slack(context.fabric().view().nodes().size());
+        Duration slack =
+                Lease.forCluster(context.fabric().view().nodes().size()).slack();
         return now - leaderSeenNanos >= LEADERLESS_TIMEOUT.plus(slack).toNanos()
                 ? "this manager knows of no Raft leader; try another manager"
                 : null;

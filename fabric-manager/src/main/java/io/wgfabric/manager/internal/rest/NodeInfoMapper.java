@@ -96,7 +96,7 @@ final class NodeInfoMapper {
         return switch (presence.status(node.id())) {
             case ONLINE -> {
                 Instant since = lastHeartbeat.map(LastHeartbeat::since).orElse(silentSince);
-                Optional<String> cloneWarning = context.cloneDetector().warningFor(node.id());
+                Optional<String> cloneWarning = presence.cloneWarning(node.id());
                 if (cloneWarning.isPresent()) {
                     yield new NodeStatus(status, since, cloneWarning.get(), receivedBy);
                 }
@@ -109,7 +109,7 @@ final class NodeInfoMapper {
                         ? new NodeStatus(status, silentSince, "no heartbeat yet", null)
                         : new NodeStatus(
                                 status,
-                                silentSince.plus(presence.suspectAfter(node.id())),
+                                silentSince.plus(presence.leaseOf(node.id()).overdueAfter()),
                                 silenceMessage(presence, node),
                                 receivedBy);
             case OFFLINE ->
@@ -117,7 +117,7 @@ final class NodeInfoMapper {
                         .map(reason -> new NodeStatus(status, silentSince, reason, receivedBy))
                         .orElseGet(() -> new NodeStatus(
                                 status,
-                                silentSince.plus(presence.deadline(node.id())),
+                                silentSince.plus(presence.leaseOf(node.id()).ttl()),
                                 silenceMessage(presence, node),
                                 receivedBy));
         };

@@ -22,6 +22,7 @@ import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.core.internal.manager.RouteFailoverPlanner;
+import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.manager.client.model.NodeInfo;
 import io.wgfabric.manager.internal.rest.identity.SignInExpiry;
 import io.wgfabric.manager.internal.rest.messages.ApiRequests;
@@ -39,7 +40,7 @@ import io.wgfabric.protocol.internal.crypto.CryptoException;
 import io.wgfabric.protocol.internal.ratelimit.RateLimiter;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import io.wgfabric.protocol.internal.wire.HeartbeatResponse;
-import io.wgfabric.protocol.internal.wire.KeepaliveMode;
+import io.wgfabric.protocol.internal.wire.Lease;
 import io.wgfabric.protocol.internal.wire.PresharedKeyRequest;
 import io.wgfabric.protocol.internal.wire.PublishKeyRequest;
 import io.wgfabric.protocol.internal.wire.SetIpv6Request;
@@ -70,11 +71,10 @@ final class NodeResource {
     private final RestApiDependencies context;
     private final Membership nodes;
     private final AsyncRestResponder support;
-    private final NetmapUpdateSender broadcaster;
+
     private final RateLimiter updateLimiter = new RateLimiter(System::nanoTime, UPDATE_BURST, UPDATES_PER_SECOND);
 
-    NodeResource(RestApiDependencies context, AsyncRestResponder support, NetmapUpdateSender broadcaster) {
-        this.broadcaster = broadcaster;
+    NodeResource(RestApiDependencies context, AsyncRestResponder support) {
         this.context = context;
         nodes = context.api().nodes();
         this.support = support;
@@ -131,87 +131,64 @@ final class NodeResource {
     }
 
     void heartbeat(RestExchange exchange) {
-
-        HeartbeatResponse.MonitoringAssignment monitoring = null;
-        boolean probed = false;
-        boolean isSparse = false;
-        boolean isReplica = false;
-
-        if (exchange.caller() instanceof ApiCallerIdentity.Member member) {
-            NodeId node = member.node().id();
-
-            Heartbeat received = withEligibleServices(member.node(), exchange.parseBody(Heartbeat.class));
-            isReplica = received.services() != null;
-            // Other nodes depend on managers, hubs and routers, so their failure must be noticed soon.
-            Heartbeat heartbeat = member.node().isRouter() || RouteFailoverPlanner.mayNeedMonitoring(member.node())
-                    ? received.toBuilder().sparseProbes(false).build()
-                    : received;
-            isSparse = heartbeat.keepaliveMode() == KeepaliveMode.SPARSE;
-            requireSupportedAgent(member, heartbeat);
-            monitoring = new RouteFailoverPlanner(context.fabric().view(), context.presence())
-                    .monitoringFor(member.node(), !support.isLeaderless());
-            Heartbeat.ForwardingReport carrying = heartbeat.forwarding();
-            boolean reportTrusted = carrying == null
-                    || (monitoring != null
-                            && (member.node().isGateway() || carrying.devices().isEmpty()));
-            String source = member.actor().remoteAddress();
-            context.presence()
-                    .recordHeartbeat(
-                            node,
-                            source,
-                            reportTrusted
-                                    ? heartbeat
-                                    : heartbeat.toBuilder().forwarding(null).build());
-            context.cloneDetector().onHeartbeat(node, exchange.header(Heartbeat.INSTANCE_HEADER), source);
-
-            if (member.node().isActive()) {
-                context.checkDrift(node, heartbeat, true);
-            }
-            // Subnet routers and gateways receive monitoring assignments only in heartbeat responses.
-            probed = member.node().isActive()
-                    && !RouteFailoverPlanner.mayNeedMonitoring(member.node())
-                    && broadcaster.requestProbes(node, heartbeat.keepaliveMode());
-            // A TLS handshake for each heartbeat of an idle node would cost more than all the rest.
-            exchange.request()
-                    .connection()
-                    .keepOpenFor(context.presence().timing().idleHeartbeatInterval());
+        if (!(exchange.caller() instanceof ApiCallerIdentity.Member member)) {
+            throw new IllegalStateException("only a node that has joined the cluster can send a heartbeat");
         }
+        Node node = member.node();
+        FabricStateView view = context.fabric().view();
+        Heartbeat heartbeat = withEligibleServices(node, exchange.parseBody(Heartbeat.class));
+        var sender = new NodePresenceTracker.Sender(
+                member.actor().remoteAddress(), exchange.header(Heartbeat.INSTANCE_HEADER));
+        Lease ordinary = Lease.forCluster(view.nodes().size());
+        requireSupportedAgent(member, sender, heartbeat, ordinary);
+
+        NodePresenceTracker presence = context.presence();
+        HeartbeatResponse.MonitoringAssignment monitoring =
+                new RouteFailoverPlanner(view, presence).monitoringFor(node, !support.isLeaderless());
+        boolean isReplica =
+                heartbeat.services() != null || !node.routing().services().isEmpty();
+        Lease lease = monitoring != null || isReplica ? Lease.SHORT : ordinary;
+        presence.recordHeartbeat(node.id(), sender, withTrustedForwarding(node, heartbeat, monitoring != null), lease);
+        if (node.isActive()) {
+            context.drift().recordRejections(node.id(), heartbeat.rejectedNetmaps(), presence.now());
+            context.checkDrift(node.id(), heartbeat);
+        }
+
+        // A TLS handshake for each heartbeat would cost more than all the rest.
+        exchange.request().connection().keepOpenFor(lease.renewEvery());
         exchange.sendJson(
                 200,
                 new HeartbeatResponse(
+                        lease,
                         monitoring,
-                        probed,
-                        context.fabric().view().nodes().size(),
-                        isSparse ? true : null,
-                        signInStatus(exchange.caller()),
-                        isReplica ? true : null));
-    }
-
-    private HeartbeatResponse.@Nullable SignInStatus signInStatus(ApiCallerIdentity caller) {
-        return caller instanceof ApiCallerIdentity.Member member
-                ? SignInExpiry.of(
-                                context.fabric().view(),
-                                member.node(),
-                                context.fabric().time())
-                        .orElse(null)
-                : null;
+                        SignInExpiry.of(view, node, context.fabric().time()).orElse(null)));
     }
 
     /**
      * Rejects the heartbeat of an agent that is too old, but records the reason for the operator. The agent keeps its watch
      * stream, so that revocations still reach it.
      */
-    private void requireSupportedAgent(ApiCallerIdentity.Member member, Heartbeat heartbeat) {
+    private void requireSupportedAgent(
+            ApiCallerIdentity.Member member, NodePresenceTracker.Sender sender, Heartbeat heartbeat, Lease lease) {
         FeatureLevels.findAgentIncompatibility(heartbeat.maxFeatureLevel()).ifPresent(reason -> {
             Heartbeat failed =
                     heartbeat.toBuilder().forwarding(null).failure(reason).build();
-            context.presence()
-                    .recordHeartbeat(member.node().id(), member.actor().remoteAddress(), failed);
+            context.presence().recordHeartbeat(member.node().id(), sender, failed, lease);
             throw new ProblemDetailsException(400, ApiProblemType.AGENT_TOO_OLD, reason);
         });
     }
 
-    /** Drops the announcements that can have no effect, so that they do not shorten the node's deadline. */
+    /**
+     * Drops a forwarding report that no manager has asked for, or that lists the devices of a node that is no gateway.
+     */
+    private static Heartbeat withTrustedForwarding(Node node, Heartbeat heartbeat, boolean isMonitoring) {
+        Heartbeat.ForwardingReport report = heartbeat.forwarding();
+        boolean isTrusted = report == null
+                || (isMonitoring && (node.isGateway() || report.devices().isEmpty()));
+        return isTrusted ? heartbeat : heartbeat.toBuilder().forwarding(null).build();
+    }
+
+    /** Drops the announcements that can have no effect, so that they do not shorten the node's lease. */
     private Heartbeat withEligibleServices(Node node, Heartbeat heartbeat) {
         List<NodeName> announced = heartbeat.services();
         if (announced == null) {
@@ -251,7 +228,7 @@ final class NodeResource {
         UpdateEndpointsRequest body = exchange.parseBody(UpdateEndpointsRequest.class);
         if (exchange.caller() instanceof ApiCallerIdentity.Member member) {
             // Two agents with the same identity would overwrite each other's updates every second, indefinitely.
-            context.cloneDetector().warningFor(member.node().id()).ifPresent(warning -> {
+            context.presence().cloneWarning(member.node().id()).ifPresent(warning -> {
                 throw new ProblemDetailsException(409, ApiProblemType.NODE_IN_TWO_PLACES, "this node " + warning);
             });
         }

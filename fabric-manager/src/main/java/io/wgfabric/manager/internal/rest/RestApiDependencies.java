@@ -22,6 +22,8 @@ import io.wgfabric.manager.internal.relay.RelayKeyIssuer;
 import io.wgfabric.manager.internal.rest.auth.CredentialUseTracker;
 import io.wgfabric.manager.internal.storage.ReverseProxySettings;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
+import io.wgfabric.protocol.internal.wire.Lease;
+import java.time.Duration;
 import java.time.InstantSource;
 
 /**
@@ -43,7 +45,7 @@ public record RestApiDependencies(
         NetmapPublisher netmaps,
         RejectedRequestAuditor rejections,
         NodePresenceTracker presence,
-        ClonedNodeDetector cloneDetector,
+
         OutdatedNetmapDetector drift,
         NodeId self,
         ReverseProxySettings proxies,
@@ -66,10 +68,11 @@ public record RestApiDependencies(
      * Compares the netmap version in a node's heartbeat with this manager's version. Any netmap that is as recent as the
      * node's suffices, so that heartbeats do not make this manager sign each change of a burst separately.
      */
-    public void checkDrift(NodeId node, Heartbeat heartbeat, boolean direct) {
+    public void checkDrift(NodeId node, Heartbeat heartbeat) {
+        Duration gracePeriod = Lease.forCluster(fabric.view().nodes().size()).overdueAfter();
         FabricStateView view = fabric.view();
         netmaps.atLeast(new StateVersion(heartbeat.epoch(), heartbeat.applied()), view, node)
-                .ifPresent(published ->
-                        drift.onHeartbeat(node, heartbeat, direct, published, view.stateVersion(), presence.now()));
+                .ifPresent(published -> drift.onHeartbeat(
+                        node, heartbeat, gracePeriod, published, view.stateVersion(), presence.now()));
     }
 }

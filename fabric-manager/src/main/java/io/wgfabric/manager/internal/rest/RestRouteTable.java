@@ -136,7 +136,7 @@ final class RestRouteTable {
         AsyncRestResponder support = new AsyncRestResponder(context.fabric());
         watches = new NetmapStreamResource(broadcaster, metrics);
         this.metrics = metrics;
-        nodes = new NodeResource(context, support, broadcaster);
+        nodes = new NodeResource(context, support);
         tokens = new JoinTokenResource(context, support);
         status = new StatusResource(context, support);
         addresses = new IpAddressResource(context, support);
@@ -209,8 +209,7 @@ final class RestRouteTable {
                         .produces("application/x-ndjson"),
                 route(POST, "/v1/heartbeat", nodes::heartbeat, NODE, PENDING)
                         .named(ApiTag.AGENT, "sendHeartbeat")
-                        .describedAs(
-                                "Records a heartbeat. Returns what the node must monitor, and whether it may skip heartbeats.")
+                        .describedAs("Records a heartbeat. Returns the node's renewed lease, and what it must monitor.")
                         .accepts(Heartbeat.class)
                         .returns(HeartbeatResponse.class)
                         .withoutIdempotencyKey(),

@@ -18,6 +18,7 @@ import io.wgfabric.manager.internal.rest.routing.RequestRouter;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
 import io.wgfabric.manager.internal.storage.ReverseProxySettings;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
+import io.wgfabric.protocol.internal.client.NetmapStreamClient;
 import io.wgfabric.protocol.internal.crypto.ClusterTrustManager;
 import io.wgfabric.protocol.internal.crypto.ProvisionalCertificate;
 import io.wgfabric.protocol.internal.ratelimit.RateLimiter;
@@ -85,6 +86,7 @@ public final class RestService implements RequestHandler, AutoCloseable {
         this(
                 context,
                 NetmapUpdateSender.STALL_TIMEOUT,
+                NetmapStreamClient.KEEPALIVE_INTERVAL,
                 new RateLimiter(System::nanoTime, AuthFilter.ANONYMOUS_BURST, AuthFilter.ANONYMOUS_PER_SECOND),
                 new RateLimiter(System::nanoTime, OidcAuthenticator.SOURCE_BURST, OidcAuthenticator.SOURCE_PER_SECOND),
                 MAX_STREAMS);
@@ -93,6 +95,7 @@ public final class RestService implements RequestHandler, AutoCloseable {
     RestService(
             RestApiDependencies context,
             Duration stallTimeout,
+            Duration keepaliveInterval,
             RateLimiter anonymousLimiter,
             RateLimiter signInLimiter,
             int maxStreams) {
@@ -107,7 +110,7 @@ public final class RestService implements RequestHandler, AutoCloseable {
                 context.clock());
         auth = new AuthFilter(
                 context.fabric(), trust, context.rejections(), anonymousLimiter, sessions, oidc, context.clock());
-        broadcaster = new NetmapUpdateSender(context, stallTimeout, maxStreams);
+        broadcaster = new NetmapUpdateSender(context, stallTimeout, keepaliveInterval, maxStreams);
         relay = new Relay(
                 context.fabric()::view,
                 context.relayKeys(),
@@ -262,11 +265,6 @@ public final class RestService implements RequestHandler, AutoCloseable {
     /** Counts a connection that the server closed for exceeding a limit. */
     public void recordDroppedConnection() {
         metrics.recordDroppedConnection();
-    }
-
-    @Override
-    public void reportOverload(boolean shedding) {
-        context.presence().recordOverload(shedding);
     }
 
     /** Exports the number of TLS handshakes that had the given outcome. */

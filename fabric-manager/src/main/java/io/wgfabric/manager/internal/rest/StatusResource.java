@@ -100,6 +100,7 @@ final class StatusResource {
                 log.voters().stream().map(id -> nodeId(id, log)).toList(),
                 countByStatus(context, view),
                 countDegraded(view),
+                context.presence().isMassFailure() ? true : null,
                 (int) view.tokens().stream()
                         .filter(token -> !token.isExchanged())
                         .count(),

@@ -21,18 +21,17 @@ import io.wgfabric.manager.internal.storage.DataDirectory;
 import io.wgfabric.manager.internal.storage.ReplicatedHostSettings;
 import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.protocol.internal.BuildVersion;
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.crypto.TrustBundle;
 import io.wgfabric.protocol.internal.system.LogMessageThrottle;
 import io.wgfabric.protocol.internal.system.WireGuardPorts;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
+import io.wgfabric.protocol.internal.wire.Lease;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.UUID;
 import java.util.concurrent.Executors;
@@ -43,7 +42,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs a manager's periodic background tasks. */
 final class ManagerBackgroundTasks implements AutoCloseable {
-    private static final Duration IDLE_TICK_INTERVAL = Timing.GOSSIP_INTERVAL;
+    private static final Duration IDLE_TICK_INTERVAL = Lease.GOSSIP_INTERVAL;
 
     private static final Duration ACTIVE_PERIOD = Duration.ofSeconds(5);
 
@@ -86,7 +85,6 @@ final class ManagerBackgroundTasks implements AutoCloseable {
 
     private @Nullable TrustBundle savedTrustBundle;
     private long driftChecks;
-    private Set<String> connectedManagers = Set.of();
 
     // The remaining fields are accessed only by checkMembership.
     private boolean stopping;
@@ -139,7 +137,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
         FabricStateReplica fabric = context.fabric();
         NodePresenceTracker presence = context.presence();
         RejectedRequestAuditor rejections = context.rejections();
-        presence.recordStart(context.self().text(), fabric.view().nodes().size());
+
         executor.execute(this::runControlLoop);
         schedule(
                 FLUSH_INTERVAL,
@@ -153,13 +151,12 @@ final class ManagerBackgroundTasks implements AutoCloseable {
         schedule(
                 CHECK_INTERVAL,
                 this::checkDrift,
-                this::checkForLostManager,
                 () -> sealingKeyUpdater.refresh(fabric.view()),
                 () -> certificateRenewer.renewIfNeeded(fabric.view(), context.keyring()),
                 this::saveActiveCa);
         schedule(RESOLVE_INTERVAL, this::resolveAdvertisedHost);
         if (!settings.tunnel()) {
-            schedule(presence.timing().heartbeatInterval(), this::recordOwnHeartbeat);
+            schedule(Lease.INITIAL.renewEvery(), this::recordOwnHeartbeat);
         }
     }
 
@@ -192,7 +189,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
             while (!executor.isShutdown()) {
                 Duration sinceLastTick = Duration.ofNanos(System.nanoTime() - lastTickNanos);
                 lastTickNanos += sinceLastTick.toNanos();
-                if (sinceLastTick.compareTo(Timing.RESPONSE_TIMEOUT) >= 0) {
+                if (sinceLastTick.compareTo(Lease.RESPONSE_TIMEOUT) >= 0) {
                     context.presence().recordPause(sinceLastTick);
                 }
                 runAll(voters::tick, controller::tick, () -> context.presence().gossip(fabric.log()));
@@ -225,8 +222,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
     /** Checks that each online node has the expected netmap. It uses the heartbeats that managers share. */
     private void checkDrift() {
         int clusterSize = context.fabric().view().nodes().size();
-        context.drift().setClusterSize(clusterSize);
-        context.presence().setClusterSize(clusterSize);
+
         // A large cluster has a longer grace period, so it can be checked less often.
         if (driftChecks++ % (1 + clusterSize / NODES_PER_DRIFT_CHECK) != 0) {
             return;
@@ -236,17 +232,9 @@ final class ManagerBackgroundTasks implements AutoCloseable {
                 context.presence()
                         .last(node.id())
                         .filter(report -> context.presence().status(node.id()) == NodePresenceTracker.Status.ONLINE)
-                        .ifPresent(report -> context.checkDrift(node.id(), report.heartbeat(), false));
+                        .ifPresent(report -> context.checkDrift(node.id(), report.heartbeat()));
             }
         }
-    }
-
-    private void checkForLostManager() {
-        Set<String> connected = context.fabric().log().status().connected();
-        connectedManagers.stream()
-                .filter(manager -> !connected.contains(manager))
-                .forEach(context.presence()::recordManagerLoss);
-        connectedManagers = connected;
     }
 
     private void checkMembership() {

@@ -2,7 +2,6 @@ package io.wgfabric.manager.internal.server;
 
 import io.wgfabric.manager.internal.storage.PassphraseProvider;
 import io.wgfabric.protocol.internal.FeatureLevels;
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.node.AgentLauncher;
 import java.time.Duration;
@@ -18,7 +17,6 @@ import java.util.function.Supplier;
  * @param featureLevel the highest feature level that this build supports
  * @param passphrase supplies the passphrase of the sealing key file
  * @param certificateLifetime the validity period of the node certificates that this manager issues
- * @param timing the intervals and deadlines of this manager, which its agents follow
  */
 public record ManagerDependencies(
         ManagerHttpServer frontend,
@@ -28,8 +26,7 @@ public record ManagerDependencies(
         Consumer<String> progress,
         int featureLevel,
         PassphraseProvider passphrase,
-        Duration certificateLifetime,
-        Timing timing) {
+        Duration certificateLifetime) {
 
     public ManagerDependencies(
             ManagerHttpServer frontend,
@@ -45,44 +42,22 @@ public record ManagerDependencies(
                 progress,
                 FeatureLevels.LATEST,
                 PassphraseProvider.NONE,
-                CertificateAuthority.NODE_CERT_LIFETIME,
-                Timing.DEFAULT);
+                CertificateAuthority.NODE_CERT_LIFETIME);
     }
 
     /** Returns a copy that imitates a release with another feature level, for tests. */
     ManagerDependencies withFeatureLevel(int level) {
         return new ManagerDependencies(
-                frontend, logFactory, agentLauncher, clock, progress, level, passphrase, certificateLifetime, timing);
+                frontend, logFactory, agentLauncher, clock, progress, level, passphrase, certificateLifetime);
     }
 
     public ManagerDependencies withPassphrase(PassphraseProvider provider) {
         return new ManagerDependencies(
-                frontend,
-                logFactory,
-                agentLauncher,
-                clock,
-                progress,
-                featureLevel,
-                provider,
-                certificateLifetime,
-                timing);
+                frontend, logFactory, agentLauncher, clock, progress, featureLevel, provider, certificateLifetime);
     }
 
     ManagerDependencies withCertificateLifetime(Duration lifetime) {
         return new ManagerDependencies(
-                frontend, logFactory, agentLauncher, clock, progress, featureLevel, passphrase, lifetime, timing);
-    }
-
-    ManagerDependencies withTiming(Timing other) {
-        return new ManagerDependencies(
-                frontend,
-                logFactory,
-                agentLauncher,
-                clock,
-                progress,
-                featureLevel,
-                passphrase,
-                certificateLifetime,
-                other);
+                frontend, logFactory, agentLauncher, clock, progress, featureLevel, passphrase, lifetime);
     }
 }

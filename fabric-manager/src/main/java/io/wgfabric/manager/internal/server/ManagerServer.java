@@ -25,7 +25,6 @@ import io.wgfabric.manager.internal.otlp.ExportStatus;
 import io.wgfabric.manager.internal.otlp.OtlpExporter;
 import io.wgfabric.manager.internal.relay.Relay;
 import io.wgfabric.manager.internal.relay.RelayKeyIssuer;
-import io.wgfabric.manager.internal.rest.ClonedNodeDetector;
 import io.wgfabric.manager.internal.rest.RestApiDependencies;
 import io.wgfabric.manager.internal.rest.RestService;
 import io.wgfabric.manager.internal.rest.auth.CredentialUseTracker;
@@ -227,8 +226,7 @@ public final class ManagerServer implements AutoCloseable {
                 ClusterKeyring.tracking(fabric::view, sealingKeyUpdater::sealerFor, environment.certificateLifetime());
         NetmapPublisher netmaps = NetmapPublisher.of(fabric, keyring);
         RejectedRequestAuditor rejections = new RejectedRequestAuditor();
-        NodePresenceTracker presence =
-                new NodePresenceTracker(new MonotonicClock(environment.clock()), environment.timing());
+        NodePresenceTracker presence = new NodePresenceTracker(new MonotonicClock(environment.clock()));
         fabric.onDatagram(presence::onGossip);
         Function<FabricStateView, Bytes> sealingKey = sealingKeyUpdater::keyFor;
         NodeJoinService admission =
@@ -246,8 +244,7 @@ public final class ManagerServer implements AutoCloseable {
                 netmaps,
                 rejections,
                 presence,
-                new ClonedNodeDetector(environment.timing()),
-                new OutdatedNetmapDetector(environment.timing()),
+                new OutdatedNetmapDetector(),
                 node.identity().node(),
                 settings.proxiesOrNone(),
                 fabric.clock(),

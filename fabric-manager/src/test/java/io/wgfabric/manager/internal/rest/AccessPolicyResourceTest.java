@@ -25,7 +25,7 @@ class AccessPolicyResourceTest extends ManagerTestBase {
         Heartbeat heartbeat = Heartbeat.builder(1, Revision.ZERO, Revision.ZERO, "1", "test")
                 .filterError(error)
                 .build();
-        manager.context.presence().recordHeartbeat(node.id(), "192.0.2.1", heartbeat);
+        manager.context.presence().recordHeartbeat(node.id(), heartbeat);
         TestRestClient admin = manager.operatorClient();
         assertEquals("[]", unfiltered(admin), "no node should be reported while no policy is set");
         manager.submit(new Command.SetPolicy(new AccessPolicy(

@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.internal.net.TunnelStatus;
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -127,7 +126,7 @@ class NodeConnectivityResourceTest extends ManagerTestBase {
         sendHeartbeat(right, List.of(TunnelStatus.viaHub(left.id(), hub.id())));
         assertEquals("hub", get("/v1/nodes/right/tunnels").at("/items/0/path").asString());
 
-        manager.clock.advance(Timing.DEFAULT.offlineAfter());
+        manager.expireLeases();
         sendHeartbeat(left, List.of(TunnelStatus.viaHub(right.id(), hub.id())));
 
         assertEquals(List.of(right.id() + " -"), reportedPairs(left.id()));

@@ -20,7 +20,6 @@ import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.internal.command.Command.RevokeToken;
 import io.wgfabric.core.internal.manager.RejectedRequestAuditor;
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.crypto.Certificates;
 import io.wgfabric.protocol.internal.crypto.ClusterTrustManager;
@@ -31,6 +30,7 @@ import io.wgfabric.protocol.internal.netmap.NetmapVerifier;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import io.wgfabric.protocol.internal.wire.JoinRequest;
 import io.wgfabric.protocol.internal.wire.JoinResponse;
+import io.wgfabric.protocol.internal.wire.Lease;
 import java.security.KeyPair;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -46,6 +46,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
 
 class NodeJoinResourceTest extends ManagerTestBase {
     private static JoinRequest request(String token, NodeRole role) {
@@ -84,12 +85,12 @@ class NodeJoinResourceTest extends ManagerTestBase {
         String token = ephemeralToken(CreateTokenRequest.builder().tags("orders"));
         assertEquals("web", joinedName(peerJoinRequest(token, "web")));
         recordHeartbeatOfWeb();
-        manager.clock.advance(Timing.DEFAULT.failoverAfter());
+        manager.clock.advance(Lease.SHORT.ttl());
         JoinRequest second = peerJoinRequest(token, "web");
         String suffixed = joinedName(second);
         assertTrue(suffixed.matches("web-\\w{6}"), suffixed);
 
-        manager.clock.advance(Timing.DEFAULT.offlineAfter());
+        manager.expireLeases();
 
         assertEquals(suffixed, joinedName(second));
         assertEquals(List.of(), manager.view().removedNodes(), "a retry replaces no node");
@@ -106,7 +107,7 @@ class NodeJoinResourceTest extends ManagerTestBase {
         assertTrue(sibling.get().text().startsWith("web-"));
 
         var successor = startJoin(token);
-        manager.clock.advance(Timing.DEFAULT.offlineAfter());
+        manager.expireLeases();
         assertEquals("web", successor.get().text());
     }
 
@@ -123,7 +124,7 @@ class NodeJoinResourceTest extends ManagerTestBase {
         assertTrue(conflict.contains("give replicas a token without a name"), conflict);
 
         var successor = startJoin(token);
-        manager.clock.advance(Timing.DEFAULT.offlineAfter());
+        manager.expireLeases();
         assertEquals("web", successor.get().text());
     }
 
@@ -132,8 +133,46 @@ class NodeJoinResourceTest extends ManagerTestBase {
         TestResponse response = manager.clientFor(manager.join("web")).send("POST", "/v1/heartbeat", announcement());
 
         assertStatus(200, response);
-        assertFalse(response.json().has("replica"));
-        assertEquals(Timing.DEFAULT.offlineAfter(), manager.context.presence().deadline(web()));
+        assertFalse(manager.context.presence().leaseOf(web()).isShort());
+    }
+
+    @Test
+    void replicaHasAShortLeaseUntilItWithdraws() throws Exception {
+        addService("orders");
+        TestRestClient client = manager.clientFor(manager.join("web"));
+        assertStatus(
+                200, manager.operatorClient().send("PUT", "/v1/nodes/web/tags", Map.of("tags", List.of("orders"))));
+
+        JsonNode announced =
+                client.send("POST", "/v1/heartbeat", announcement()).json();
+        JsonNode withdrawn = client.send(
+                        "POST",
+                        "/v1/heartbeat",
+                        announcement().toBuilder().services(null).build())
+                .json();
+
+        assertEquals("PT6S", announced.path("lease").path("ttl").asString());
+        assertEquals(
+                Lease.forCluster(manager.view().nodes().size()).ttl().toString(),
+                withdrawn.path("lease").path("ttl").asString());
+    }
+
+    @Test
+    void nameIsNotGivenAwayDuringAMassFailure() throws Exception {
+        String token = ephemeralToken(CreateTokenRequest.builder());
+        for (String name : List.of("web", "db", "cache")) {
+            assertEquals(name, joinedName(peerJoinRequest(token, name)));
+        }
+        manager.context.presence().update(manager.view().nodes());
+        manager.expireLeases();
+
+        assertTrue(joinedName(peerJoinRequest(token, "web")).startsWith("web-"));
+        assertEquals(List.of(), manager.view().removedNodes());
+        assertTrue(manager.operatorClient()
+                .send("GET", "/v1/status")
+                .json()
+                .path("massFailure")
+                .asBoolean());
     }
 
     private void addService(String name) throws Exception {

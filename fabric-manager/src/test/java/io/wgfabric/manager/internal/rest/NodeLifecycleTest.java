@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
+import io.wgfabric.protocol.internal.client.NetmapStreamClient;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
@@ -49,7 +50,7 @@ class NodeLifecycleTest extends ManagerTestBase {
     /** Returns the next message of the watch stream that is neither a ping nor the timing. */
     private static JsonNode nextMessage(BufferedReader lines) throws Exception {
         JsonNode line = Json.mapper().readTree(String.valueOf(lines.readLine()));
-        while (line.has("ping") || line.has("timing")) {
+        while (line.toString().equals(NetmapStreamClient.KEEPALIVE)) {
             line = Json.mapper().readTree(String.valueOf(lines.readLine()));
         }
         return line;

@@ -20,9 +20,9 @@ import io.wgfabric.core.internal.presence.OutdatedNetmapDetector;
 import io.wgfabric.manager.internal.metrics.NodeHealthCollector;
 import io.wgfabric.manager.internal.rest.TestManager.JoinedNode;
 import io.wgfabric.manager.internal.server.TestCluster;
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
+import io.wgfabric.protocol.internal.wire.Lease;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -142,7 +142,7 @@ class NodeMetricsEndpointTest extends ManagerTestBase {
     void seriesFollowNodeFromJoinToRemoval() throws Exception {
         NodeId node = manager.join("web-1").id();
         assertEquals(List.of(), upSamples("web-1"), "the node is not known to be up or down yet");
-        manager.clock.advance(Timing.DEFAULT.offlineAfter());
+        manager.expireLeases();
         assertEquals(List.of("{functions=peer,node=web-1} 0.0"), upSamples("web-1"));
 
         markOnline(node);
@@ -161,7 +161,7 @@ class NodeMetricsEndpointTest extends ManagerTestBase {
         assertStatus(
                 201, admin.send("POST", "/v1/devices", Map.of("name", "phone", "publicKey", TestManager.newKey())));
         assertNonZero("fabric_node_joins_total", "{role=device} 1.0");
-        manager.clock.advance(Timing.DEFAULT.offlineAfter());
+        manager.expireLeases();
 
         NodeName name =
                 manager.view().node(manager.context.self()).orElseThrow().name();
@@ -173,10 +173,10 @@ class NodeMetricsEndpointTest extends ManagerTestBase {
         JoinedNode node = joinEphemeral("job-1");
         markOnline(node.id());
         assertEquals(List.of(), upSamples("job-1"));
-        manager.clock.advance(Timing.DEFAULT.heartbeatInterval());
+        manager.clock.advance(Lease.INITIAL.renewEvery());
         report(node, "'failure':'no such device'");
         assertNonZero("fabric_node_condition", "{condition=tunnel_down,node=job-1} 1.0");
-        manager.clock.advance(Timing.DEFAULT.offlineAfter());
+        manager.expireLeases();
         assertEquals(List.of(), upSamples("job-1"));
     }
 
@@ -201,11 +201,12 @@ class NodeMetricsEndpointTest extends ManagerTestBase {
         JoinedNode node = manager.join("web-1");
         String outdated = "'digest':" + Json.mapper().writeValueAsString(Bytes.sha256(new byte[0]));
         for (int i = 0; i < 3; i++) {
-            manager.clock.advance(Timing.DEFAULT.driftAfter());
+            manager.clock.advance(
+                    Lease.forCluster(manager.view().nodes().size()).overdueAfter());
             report(node, outdated);
         }
         assertNonZero("fabric_node_condition", "{condition=netmap_drift,node=web-1} 1.0");
-        manager.clock.advance(Timing.DEFAULT.offlineAfter());
+        manager.expireLeases();
         assertNonZero("fabric_node_condition");
     }
 
@@ -232,7 +233,7 @@ class NodeMetricsEndpointTest extends ManagerTestBase {
                     .orThrow();
         }
         ids.forEach(this::markOnline);
-        manager.clock.advance(Timing.DEFAULT.offlineAfter());
+        manager.expireLeases();
         ids.subList(0, peers - 1).forEach(this::markOnline);
         markOnline(manager.context.self());
 

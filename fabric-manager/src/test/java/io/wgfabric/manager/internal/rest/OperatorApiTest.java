@@ -11,7 +11,6 @@ import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.node.TrafficStats;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.util.ArrayList;
 import java.util.List;
@@ -148,7 +147,7 @@ class OperatorApiTest extends ManagerTestBase {
         assertEquals(1 << 21, row.path("traffic").path("sentBytes").asInt());
         assertEquals(3, row.path("applied").asInt());
         assertTrue(row.path("lastSeen").isString());
-        manager.clock.advance(Timing.DEFAULT.offlineAfter());
+        manager.expireLeases();
         assertEquals("offline", get("/v1/nodes/peer").path("status").asString());
     }
 

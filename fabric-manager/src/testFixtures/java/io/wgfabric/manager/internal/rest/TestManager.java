@@ -50,7 +50,6 @@ import io.wgfabric.manager.internal.server.TestHttpServerFactory;
 import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.manager.internal.tls.ManagerHostNames;
 import io.wgfabric.protocol.internal.FeatureLevels;
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.crypto.Certificates;
@@ -66,6 +65,7 @@ import io.wgfabric.protocol.internal.ratelimit.RateLimiter;
 import io.wgfabric.protocol.internal.storage.AtomicFiles;
 import io.wgfabric.protocol.internal.wire.JoinRequest;
 import io.wgfabric.protocol.internal.wire.JoinResponse;
+import io.wgfabric.protocol.internal.wire.Lease;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.KeyPair;
@@ -84,6 +84,9 @@ import org.jspecify.annotations.Nullable;
 
 /** A single test manager with a real REST API on loopback and an in-memory log. */
 final class TestManager implements AutoCloseable {
+    /** Short, because tests take a keepalive as the sign that a stream has no update. */
+    private static final Duration KEEPALIVE_INTERVAL = Duration.ofSeconds(2);
+
     private static final int UNLIMITED = 1_000_000;
     private static final SecureRandom RANDOM = new SecureRandom();
 
@@ -132,7 +135,7 @@ final class TestManager implements AutoCloseable {
                 CertificateAuthority.NODE_CERT_LIFETIME);
         NetmapPublisher netmaps = new NetmapPublisher(keyring::signer);
         RejectedRequestAuditor rejections = new RejectedRequestAuditor();
-        NodePresenceTracker presence = new NodePresenceTracker(clock, Timing.DEFAULT);
+        NodePresenceTracker presence = new NodePresenceTracker(clock);
         NodeJoinService admission =
                 new NodeJoinService(fabric, keyring, netmaps, rejections, currentKey, clock, presence);
         context = new RestApiDependencies(
@@ -148,8 +151,7 @@ final class TestManager implements AutoCloseable {
                 netmaps,
                 rejections,
                 presence,
-                new ClonedNodeDetector(Timing.DEFAULT),
-                new OutdatedNetmapDetector(Timing.DEFAULT),
+                new OutdatedNetmapDetector(),
                 self,
                 settings.proxiesOrNone(),
                 clock,
@@ -168,6 +170,7 @@ final class TestManager implements AutoCloseable {
         service = new RestService(
                 context,
                 stallTimeout,
+                KEEPALIVE_INTERVAL,
                 new RateLimiter(() -> 0, burst, AuthFilter.ANONYMOUS_PER_SECOND),
                 new RateLimiter(() -> 0, burst / 2, OidcAuthenticator.SOURCE_PER_SECOND),
                 RestService.MAX_STREAMS);
@@ -401,5 +404,11 @@ final class TestManager implements AutoCloseable {
             throw new IllegalStateException("cannot stop the HTTP server", e);
         }
         context.fabric().close();
+    }
+
+    /** Advances the clock until the leases of all nodes have run out. */
+    public void expireLeases() {
+        clock.advance(Lease.forCluster(view().nodes().size()).ttl());
+        context.presence().update(view().nodes());
     }
 }

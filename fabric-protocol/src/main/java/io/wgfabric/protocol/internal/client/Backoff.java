@@ -1,10 +1,8 @@
 package io.wgfabric.protocol.internal.client;
 
 import io.wgfabric.api.ApiProblemType;
-import io.wgfabric.protocol.internal.Timing;
+import io.wgfabric.protocol.internal.wire.Lease;
 import java.time.Duration;
-import java.util.Collections;
-import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
@@ -12,13 +10,15 @@ import java.util.concurrent.ThreadLocalRandom;
  * (full jitter), so clients that fail together do not retry together. Not thread-safe.
  */
 public final class Backoff {
+    /** The longest delay after an overload or an exclusion, unless the node's {@link Lease#spread} is longer. */
+    static final Duration MAX_DELAY = Duration.ofSeconds(30);
+
     private static final Duration INITIAL_CEILING = Duration.ofMillis(200);
 
     /** A refused connection costs a manager nothing, so the nodes of a small cluster retry often. */
     private static final Duration MAX_CEILING = Duration.ofSeconds(4);
 
     private Duration ceiling = INITIAL_CEILING;
-    private boolean hasSeenOverload;
 
     /** Returns the next delay after an ordinary failure. */
     public Duration next() {
@@ -32,28 +32,29 @@ public final class Backoff {
 
     /** Returns the next delay after a failed request. It is at least the time that the manager asked for. */
     public Duration next(ControlPlaneException failure) {
-        return next(failure, 0);
+        return next(failure, Lease.INITIAL);
+    }
+
+    /** Like {@link #next()}, after a failure that all nodes of the cluster may have seen. */
+    public Duration next(Lease lease) {
+        return nextWithin(lease.slack(), max(MAX_CEILING, lease.spread()));
     }
 
     /** Like {@link #next(ControlPlaneException)}, for a request that all nodes of the cluster may be retrying. */
-    public Duration next(ControlPlaneException failure, int clusterSize) {
+    public Duration next(ControlPlaneException failure, Lease lease) {
         Duration jitter;
         if (failure.is(ApiProblemType.OVERLOADED)) {
-            if (!hasSeenOverload) {
-                // The length of an outage says nothing about the overload after it, in which many nodes get through.
-                ceiling = Timing.reconnectSpread(clusterSize).dividedBy(2);
-                hasSeenOverload = true;
-            }
-            jitter = nextWithin(MAX_CEILING.multipliedBy(2), Timing.maxRetryDelay(clusterSize));
+            jitter = nextWithin(MAX_CEILING.multipliedBy(2), max(MAX_DELAY, lease.spread()));
         } else if (failure.is(ApiProblemType.NODE_QUARANTINED) || failure.is(ApiProblemType.NODE_EXPIRED)) {
-            jitter = nextWithin(INITIAL_CEILING, Timing.MAX_RETRY_DELAY);
+            jitter = nextUpTo(MAX_DELAY);
         } else {
-            // The first retry must still meet the presence deadline, in case only this connection has failed.
-            jitter = nextWithin(
-                    Timing.slack(clusterSize),
-                    Collections.max(List.of(MAX_CEILING, Timing.reconnectSpread(clusterSize))));
+            jitter = next(lease);
         }
         return failure.retryAfter().plus(jitter);
+    }
+
+    private static Duration max(Duration a, Duration b) {
+        return a.compareTo(b) < 0 ? b : a;
     }
 
     private Duration nextWithin(Duration minCeiling, Duration maxCeiling) {
@@ -64,7 +65,7 @@ public final class Backoff {
 
     /** Starts again with short delays, because an attempt has succeeded. */
     public void reset() {
-        hasSeenOverload = false;
+
         ceiling = INITIAL_CEILING;
     }
 }

@@ -2,10 +2,9 @@ package io.wgfabric.protocol.internal.client;
 
 import io.wgfabric.api.ApiProblemType;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.codec.Json;
-import io.wgfabric.protocol.internal.system.SchedulingDelay;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
+import io.wgfabric.protocol.internal.wire.Lease;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
@@ -16,7 +15,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandler;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.net.http.HttpResponse.BodySubscribers;
 import java.net.http.HttpTimeoutException;
 import java.nio.charset.StandardCharsets;
@@ -29,7 +27,6 @@ import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
@@ -74,18 +71,13 @@ public final class ControlPlaneClient implements AutoCloseable {
     private final @Nullable String bearer;
     private final @Nullable String ifMatch;
     private volatile String advertisedManagers = "";
-    private volatile int clusterSize;
+    private volatile Lease lease = Lease.INITIAL;
 
     /** The manager that served the latest {@link #openStream}, or empty before the first call. */
     private volatile String streamManager = "";
 
     /** Why the latest {@link #openStream} could not connect to any manager; null if it could. */
     private volatile @Nullable ControlPlaneException streamConnectFailure;
-
-    /** The number of {@link #openStream} calls that are in progress. */
-    private final AtomicInteger streamAttempts = new AtomicInteger();
-
-    private final AtomicInteger secondaryFailures = new AtomicInteger();
 
     /**
      * Creates a client that tries the given managers in order, through the proxy that the environment names.
@@ -145,28 +137,24 @@ public final class ControlPlaneClient implements AutoCloseable {
         clients.continueAs(certificate, tls);
     }
 
-    /** Returns the number of nodes as of the last heartbeat, or 0. They all share the managers with this client. */
-    public int clusterSize() {
-        return clusterSize;
+    /** Returns the lease that a manager last granted this node. It paces the node's requests. */
+    public Lease lease() {
+        return lease;
     }
 
-    public void setClusterSize(int nodes) {
-        clusterSize = Math.max(0, nodes);
+    public void setLease(Lease granted) {
+        lease = granted;
     }
 
     public ProxySettings proxies() {
         return clients.proxies();
     }
 
-    private boolean isLargeCluster() {
-        return !Timing.slack(clusterSize).isZero();
-    }
-
     private boolean isSlow() {
         Long since = slowSince;
         // After an outage of all managers, all nodes connect at once.
         return streamConnectFailure != null
-                || SchedulingDelay.PROCESS.isStarved()
+                || lease.slack().compareTo(HttpClientPool.CONNECT_TIMEOUT) > 0
                 || (since != null && System.nanoTime() - since < SLOW_MODE_DURATION.toNanos());
     }
 
@@ -352,29 +340,7 @@ public final class ControlPlaneClient implements AutoCloseable {
      *     attempt waits 8 s for each)
      */
     public InputStream openStream(String path) {
-        streamAttempts.incrementAndGet();
-        try {
-            return openStreamWithFailover(path);
-        } finally {
-            streamAttempts.decrementAndGet();
-        }
-    }
-
-    /**
-     * Checks that no {@link #openStream} is in progress. A request that is sent meanwhile cannot share the stream's
-     * connection, and costs a manager a second TLS handshake.
-     *
-     * @throws ControlPlaneException if one is in progress
-     */
-    public void requireNoStreamAttempt() {
-        if (streamAttempts.get() > 0) {
-            throw new ControlPlaneException(
-                    ControlPlaneException.UNREACHABLE, "unreachable", "still connecting to a manager");
-        }
-    }
-
-    private InputStream openStreamWithFailover(String path) {
-        boolean longTimeout = isSlow() || isLargeCluster();
+        boolean longTimeout = isSlow();
         while (true) {
             boolean wasShed = false;
             ControlPlaneException reported = null;
@@ -461,7 +427,7 @@ public final class ControlPlaneClient implements AutoCloseable {
                 ? BodyPublishers.ofString(yaml.text())
                 : body == null ? BodyPublishers.noBody() : BodyPublishers.ofByteArray(Json.write(body));
         return request(manager, path, requestId)
-                .timeout(SchedulingDelay.PROCESS.extend(timeout))
+                .timeout(timeout)
                 .header("Content-Type", body instanceof YamlBody ? "application/yaml" : "application/json")
                 .method(method, content)
                 .build();
@@ -531,27 +497,6 @@ public final class ControlPlaneClient implements AutoCloseable {
             Thread.sleep(delay.toMillis());
         } catch (InterruptedException e) {
             throw interrupted(e);
-        }
-    }
-
-    /**
-     * Sends a request asynchronously to a non-preferred manager. Does nothing if there is only one manager.
-     *
-     * @param index selects the manager; keep it stable, because a new connection costs more than the request
-     */
-    public void sendToSecondary(int index, String path, Object body, Duration timeout) {
-        List<String> addresses = managers.underlay();
-        if (addresses.size() > 1) {
-            String secondary = addresses.get(1 + Math.floorMod(index + secondaryFailures.get(), addresses.size() - 1));
-            HttpRequest request =
-                    request(secondary, "POST", path, body, UUID.randomUUID().toString(), timeout);
-            ManagerHttpClient client = clients.get(secondary, isSlow() || isLargeCluster());
-            var unused = client.sendAsync(request, BodyHandlers.discarding()).whenComplete((response, failure) -> {
-                clients.recordAttempt(secondary, client, failure == null);
-                if (failure != null) {
-                    secondaryFailures.incrementAndGet();
-                }
-            });
         }
     }
 

@@ -5,7 +5,6 @@ import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.crypto.ClusterTrustManager;
 import java.io.EOFException;
@@ -118,7 +117,7 @@ public final class ControlPlaneException extends RuntimeException {
                 .filter(text -> text.matches("[0-9]{1,9}"))
                 .map(Long::parseLong)
                 .orElse(0L);
-        return Duration.ofSeconds(Math.min(seconds, Timing.MAX_RETRY_DELAY.toSeconds()));
+        return Duration.ofSeconds(Math.min(seconds, Backoff.MAX_DELAY.toSeconds()));
     }
 
     /** Returns how long the manager asked the client to wait before a retry, or zero. */

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HttpClientPool {
     /** The connect timeout, including the TLS handshake. Skipping two dead managers takes 3 s. */
-    private static final Duration CONNECT_TIMEOUT = Duration.ofMillis(1500);
+    static final Duration CONNECT_TIMEOUT = Duration.ofMillis(1500);
 
     /**
      * The connect timeout for retries after all managers have timed out. A busy manager is slow, but better than none.

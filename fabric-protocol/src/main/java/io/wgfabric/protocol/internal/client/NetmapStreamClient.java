@@ -3,12 +3,10 @@ package io.wgfabric.protocol.internal.client;
 import io.wgfabric.api.ApiProblemType;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.netmap.SignedNetmap;
 import io.wgfabric.protocol.internal.netmap.SignedNetmapDelta;
-import io.wgfabric.protocol.internal.system.SchedulingDelay;
-import io.wgfabric.protocol.internal.wire.KeepaliveMode;
+import io.wgfabric.protocol.internal.wire.Lease;
 import io.wgfabric.protocol.internal.wire.ProbeMessages.ProbeInstruction;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -19,8 +17,6 @@ import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -31,13 +27,20 @@ import tools.jackson.core.JacksonException;
  * line-delimited, runs over HTTP/2, and carries keepalives between updates. Runs on its own thread until closed.
  */
 public final class NetmapStreamClient implements AutoCloseable {
-    /** The start of the line with which a manager opens the stream. */
-    private static final String TIMING_PREFIX = "{\"timing\":";
+
+    /** The line that a manager sends on a stream that has no updates. */
+    public static final String KEEPALIVE = "{}";
+
+    /**
+     * How often a manager sends {@link #KEEPALIVE}. Load balancers commonly close a connection after an idle minute.
+     */
+    public static final Duration KEEPALIVE_INTERVAL = Duration.ofSeconds(45);
+
+    /** The silence after which a stream is abandoned, unless a heartbeat has already revealed the failure. */
+    private static final Duration READ_TIMEOUT = Duration.ofMinutes(1);
 
     /** Why a workload gives up a node of which a restored cluster has no record. */
     public static final String LOST_IN_RESTORE = "the cluster was restored from a backup that predates this node";
-
-    private static final Duration MIN_WATCHDOG_DELAY = Duration.ofMillis(500);
 
     private static final Logger LOGGER = System.getLogger(NetmapStreamClient.class.getName());
 
@@ -89,16 +92,12 @@ public final class NetmapStreamClient implements AutoCloseable {
         }
     }
 
-    private record TimingMessage(@Nullable Timing timing) {}
-
     private final ControlPlaneClient client;
     private final Listener listener;
     private final Thread reader;
     private final Thread watchdog;
     private volatile boolean closed;
     private volatile long lastLineNanos;
-    private volatile Timing timing = Timing.DEFAULT;
-    private volatile KeepaliveMode mode = KeepaliveMode.BASIC;
     private volatile @Nullable InputStream activeStream;
     private final AtomicLong streamCount = new AtomicLong();
 
@@ -123,11 +122,6 @@ public final class NetmapStreamClient implements AutoCloseable {
         watchdog.start();
     }
 
-    /** Returns the timing that a manager last sent, or the default before the first stream. */
-    public Timing timing() {
-        return timing;
-    }
-
     /** Returns the number of streams opened so far, including reconnects. */
     public long streamCount() {
         return streamCount.get();
@@ -144,9 +138,9 @@ public final class NetmapStreamClient implements AutoCloseable {
             ControlPlaneException failure = null;
             try (InputStream stream = connect("/v1/watch" + listener.query())) {
                 lastLineNanos = System.nanoTime();
-                mode = KeepaliveMode.BASIC;
-                activeStream = stream;
+
                 streamCount.incrementAndGet();
+                activeStream = stream;
                 listener.onOpen();
                 read(stream, backoff);
             } catch (ControlPlaneException e) {
@@ -163,8 +157,8 @@ public final class NetmapStreamClient implements AutoCloseable {
             } finally {
                 activeStream = null;
             }
-            LockSupport.parkNanos(
-                    (failure == null ? backoff.next() : backoff.next(failure, client.clusterSize())).toNanos());
+            Lease lease = client.lease();
+            LockSupport.parkNanos((failure == null ? backoff.next(lease) : backoff.next(failure, lease)).toNanos());
         }
     }
 
@@ -191,21 +185,12 @@ public final class NetmapStreamClient implements AutoCloseable {
             if (!dispatch(text)) {
                 return;
             }
-            // Every stream starts with the timing, even one that fails again and again.
-            if (!text.startsWith(TIMING_PREFIX)) {
-                backoff.reset();
-            }
+            backoff.reset();
         }
     }
 
     private boolean dispatch(String text) throws IOException {
-        Optional<KeepaliveMode> keepalive = KeepaliveMode.ofLine(text);
-        if (keepalive.isPresent()) {
-            mode = keepalive.get();
-            return true;
-        }
-        if (text.startsWith(TIMING_PREFIX)) {
-            timing = parseTiming(text).orElse(timing);
+        if (text.equals(KEEPALIVE)) {
             return true;
         }
         if (SignedNetmapDelta.hasDeltaFraming(text)) {
@@ -237,23 +222,6 @@ public final class NetmapStreamClient implements AutoCloseable {
         return true;
     }
 
-    /**
-     * Returns the timing that a line of the stream states, if any. An invalid timing is ignored, because it must not cost
-     * the node its netmap updates.
-     */
-    public static Optional<Timing> parseTiming(String line) {
-        if (!line.startsWith(TIMING_PREFIX)) {
-            return Optional.empty();
-        }
-        try {
-            return Optional.ofNullable(Json.readTolerant(line.getBytes(StandardCharsets.UTF_8), TimingMessage.class)
-                    .timing());
-        } catch (JacksonException e) {
-            LOGGER.log(Level.WARNING, "Ignoring invalid timing from a manager: {0}", e.getOriginalMessage());
-            return Optional.empty();
-        }
-    }
-
     /** Returns the reason in a manager's message about a quarantine, expiry or removal, without the leading status. */
     public static String exclusionReason(String message) {
         return message.replaceFirst("^(node \\S+ is )?(quarantined|expired|removed): ", "");
@@ -272,24 +240,24 @@ public final class NetmapStreamClient implements AutoCloseable {
 
     /** Aborts a read that is blocked on an unresponsive manager. */
     private void runWatchdog() {
-        long delayNanos = mode.readTimeout(timing).toNanos();
         while (!closed) {
-            long dueNanos = System.nanoTime() + delayNanos;
-            LockSupport.parkNanos(delayNanos);
-            SchedulingDelay.PROCESS.record(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - dueNanos));
-            InputStream stream = activeStream;
-            long idleNanos = stream == null ? 0 : System.nanoTime() - lastLineNanos;
-            Duration readTimeout = mode.readTimeout(timing).plus(Timing.slack(client.clusterSize()));
-            long timeoutNanos = SchedulingDelay.PROCESS.extend(readTimeout.toNanos());
-            if (stream != null && idleNanos > timeoutNanos) {
+            long silenceNanos = activeStream == null ? 0 : System.nanoTime() - lastLineNanos;
+            if (silenceNanos >= READ_TIMEOUT.toNanos()) {
                 lastLineNanos = System.nanoTime();
-                // Retrying this manager first would take long enough for the others to mark the node offline.
-                client.demoteStreamManager();
-                client.reconnect();
-                closeQuietly(stream);
+                abandon(currentStream());
+            } else {
+                LockSupport.parkNanos(READ_TIMEOUT.toNanos() - silenceNanos);
             }
-            // Sleep until the timeout can next expire, to minimize wakeups on an idle node.
-            delayNanos = Math.max(readTimeout.toNanos() - idleNanos, MIN_WATCHDOG_DELAY.toNanos());
+        }
+    }
+
+    /** Moves to another manager because that of the given stream does not respond. Ignores a stream that has ended. */
+    public void abandon(long stream) {
+        InputStream open = activeStream;
+        if (open != null && stream == currentStream()) {
+            client.demoteStreamManager();
+            client.reconnect();
+            closeQuietly(open);
         }
     }
 

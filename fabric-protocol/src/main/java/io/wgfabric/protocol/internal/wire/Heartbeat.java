@@ -32,7 +32,6 @@ import org.jspecify.annotations.Nullable;
  * @param digest the digest of the applied netmap, equal on all nodes with that netmap; null if the node has none, or is
  *     about to apply a newer one
  * @param rejectedNetmaps the number of netmaps rejected since the agent started
- * @param sparseProbes true if the node is idle in a large cluster, and is probed less often; otherwise null
  * @param pendingHandshakes the peers whose pending handshakes are all that prevents convergence on the applied
  *     revision; null if something else prevents it or there are more than {@link #MAX_PENDING_HANDSHAKES}
  * @param tunnels reports on the tunnels that are not idle: all of them, or else {@link #MAX_TUNNELS} that are
@@ -61,7 +60,7 @@ public record Heartbeat(
         int caGeneration,
         @Nullable Bytes digest,
         long rejectedNetmaps,
-        @Nullable Boolean sparseProbes,
+
         @Nullable List<NodeId> pendingHandshakes,
         @Nullable List<TunnelStatus> tunnels,
         @Nullable String filterError,
@@ -81,6 +80,9 @@ public record Heartbeat(
 
     /** The {@link #backend} value of a node without a WireGuard interface. */
     public static final String NO_TUNNEL = "none";
+
+    /** The start of the warning that two hosts send heartbeats with the same node identity. */
+    public static final String CLONED_PREFIX = "runs in two places";
 
     /** The start of the {@link #tunnelDownReason} for a {@link #failure}. */
     public static final String FAILURE_PREFIX = "cannot pass traffic: ";
@@ -186,28 +188,6 @@ public record Heartbeat(
         return tunnels != null && tunnels.isEmpty();
     }
 
-    /** Returns whether other nodes can take over this node's traffic. It then reports at the interval for failover. */
-    public boolean canFailOver() {
-        return forwarding != null || services != null;
-    }
-
-    /** Returns how the node's watch stream should be probed. */
-    public KeepaliveMode keepaliveMode() {
-        if (!hasOnlyIdleTunnels()) {
-            return KeepaliveMode.ACTIVE;
-        }
-        return Boolean.TRUE.equals(sparseProbes) ? KeepaliveMode.SPARSE : KeepaliveMode.IDLE;
-    }
-
-    /** Returns whether two heartbeats differ at most in the revisions and digest of the netmap. */
-    public boolean equalsIgnoringNetmap(Heartbeat other) {
-        return other.equals(toBuilder()
-                .applied(other.applied)
-                .converged(other.converged)
-                .digest(other.digest)
-                .build());
-    }
-
     /** Returns a copy of this heartbeat without the per-tunnel status reports. It still shows an idle node as such. */
     public Heartbeat withoutTunnels() {
         return tunnels == null || hasOnlyIdleTunnels()
@@ -251,7 +231,6 @@ public record Heartbeat(
                 .caGeneration(caGeneration)
                 .digest(digest)
                 .rejectedNetmaps(rejectedNetmaps)
-                .sparseProbes(Boolean.TRUE.equals(sparseProbes))
                 .pendingHandshakes(pendingHandshakes)
                 .tunnels(tunnels)
                 .filterError(filterError)
@@ -280,7 +259,7 @@ public record Heartbeat(
         private int caGeneration;
         private @Nullable Bytes digest;
         private long rejectedNetmaps;
-        private boolean sparseProbes;
+
         private @Nullable List<NodeId> pendingHandshakes;
         private @Nullable List<TunnelStatus> tunnels;
         private @Nullable String filterError;
@@ -344,11 +323,6 @@ public record Heartbeat(
             return this;
         }
 
-        public Builder sparseProbes(boolean value) {
-            sparseProbes = value;
-            return this;
-        }
-
         public Builder pendingHandshakes(@Nullable List<NodeId> value) {
             pendingHandshakes = value;
             return this;
@@ -407,7 +381,6 @@ public record Heartbeat(
                     caGeneration,
                     digest,
                     rejectedNetmaps,
-                    sparseProbes ? true : null,
                     pendingHandshakes,
                     tunnels,
                     filterError,

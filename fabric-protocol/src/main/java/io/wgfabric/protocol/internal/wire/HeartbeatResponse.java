@@ -6,31 +6,26 @@ import io.wgfabric.api.net.Prefix;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A manager's response to a heartbeat.
- *
+ * @param lease the node's renewed lease
  * @param monitoring what the node must monitor; null unless it takes part in failover
- * @param probed whether probes of the node's watch stream now show that it is alive, so that it may skip unchanged
- *     heartbeats
- * @param clusterSize the number of nodes, by which agents pace their reports; a netmap may list only a few of them
- * @param sparse true if the manager has granted the sparse probes that the node asked for, and with them a longer
- *     deadline and heartbeat interval; otherwise null
  * @param signIn when the sign-in of the node's owner expires; null if the node does not expire
- * @param replica true if the node is eligible for a service that it announces, and must therefore report at the
- *     interval for failover; otherwise null
  */
 public record HeartbeatResponse(
+        Lease lease,
         @Nullable MonitoringAssignment monitoring,
-        boolean probed,
-        @Nullable Integer clusterSize,
-        @Nullable Boolean sparse,
-        @Nullable SignInStatus signIn,
-        @Nullable Boolean replica) {
+        @Nullable SignInStatus signIn) {
+    public HeartbeatResponse {
+        Objects.requireNonNull(lease);
+    }
+
     /**
-     * A manager's instruction to a node to monitor routes for failover. The node then sends a heartbeat with a {@link
-     * Heartbeat.ForwardingReport} at the shorter interval for failover.
+     * A manager's instruction to a node to monitor routes for failover. The node then has a
+     * short lease, and includes a {@link Heartbeat.ForwardingReport} in its heartbeats.
      *
      * @param subnets the subnets that it shares with another router
      * @param devicesToContact the devices of a failed gateway, with which this node must initiate a handshake

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.ApiProblemType;
 import io.wgfabric.protocol.internal.codec.Json;
+import io.wgfabric.protocol.internal.wire.Lease;
 import java.net.http.HttpHeaders;
 import java.time.Duration;
 import java.util.List;
@@ -59,23 +60,8 @@ class BackoffTest {
     @Test
     void largeClusterSpreadsOnlyRepeatedAttemptsWidely() {
         var refused = new ControlPlaneException(ControlPlaneException.UNREACHABLE, "unreachable", "refused");
-        assertSpreadsOver(Duration.ZERO, Duration.ofSeconds(8), () -> new Backoff().next(refused, 10_000));
-        assertSpreadsOver(Duration.ZERO, Duration.ofSeconds(80), () -> backoff.next(refused, 10_000));
-    }
-
-    @ParameterizedTest
-    @CsvSource({"30, 8", "2000, 8", "10000, 40"})
-    void firstDelayInAnOverloadDependsOnClusterSizeAndNotOnEarlierFailures(int clusterSize, int seconds) {
-        var outage = response(ApiProblemType.NO_MAJORITY, "0");
-        var overload = response(ApiProblemType.OVERLOADED, "0");
-        for (int failures : List.of(0, 10)) {
-            assertSpreadsOver(Duration.ZERO, Duration.ofSeconds(seconds), () -> {
-                backoff.reset();
-                for (int i = 0; i < failures; i++) {
-                    var unused = backoff.next(outage, clusterSize);
-                }
-                return backoff.next(overload, clusterSize);
-            });
-        }
+        Lease lease = Lease.forCluster(10_000);
+        assertSpreadsOver(Duration.ZERO, Duration.ofSeconds(25), () -> new Backoff().next(lease));
+        assertSpreadsOver(Duration.ZERO, Duration.ofSeconds(100), () -> backoff.next(refused, lease));
     }
 }

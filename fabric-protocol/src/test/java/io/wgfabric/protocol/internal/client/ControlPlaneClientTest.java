@@ -141,40 +141,6 @@ class ControlPlaneClientTest {
         }
     }
 
-    @Test
-    void keepsSecondaryManagerUntilIndexChanges() throws Exception {
-        try (ServerSocket preferred = listen();
-                ServerSocket second = listen();
-                ServerSocket third = listen()) {
-            List<String> managers = List.of(address(preferred), address(second), address(third));
-            ControlPlaneClient client = new ControlPlaneClient(SSLContext.getDefault(), managers, null);
-            List<ServerSocket> expected = List.of(second, second, third, second);
-            int[] indexes = {0, 0, 1, 2};
-            for (int i = 0; i < indexes.length; i++) {
-                client.sendToSecondary(indexes[i], "/v1/heartbeat", "alive", Duration.ofMinutes(1));
-                assertTrue(acceptsConnection(expected.get(i), Duration.ofSeconds(5)), "secondary index " + indexes[i]);
-            }
-        }
-    }
-
-    @Test
-    void skipsUnresponsiveSecondaryManager() throws Exception {
-        try (ServerSocket preferred = listen();
-                ServerSocket unresponsive = listen();
-                ServerSocket third = listen()) {
-            List<String> managers = List.of(address(preferred), address(unresponsive), address(third));
-            ControlPlaneClient client = new ControlPlaneClient(SSLContext.getDefault(), managers, null);
-            client.sendToSecondary(0, "/v1/heartbeat", "alive", Duration.ofMinutes(1));
-            assertTrue(acceptsConnection(unresponsive, Duration.ofSeconds(5)));
-            connections.remove(0).close();
-            // The client detects the failure asynchronously.
-            await().until(() -> {
-                client.sendToSecondary(0, "/v1/heartbeat", "alive", Duration.ofMinutes(1));
-                return acceptsConnection(third, Duration.ofMillis(100));
-            });
-        }
-    }
-
     /**
      * Tests that the client falls back to a manager's overlay address. A node can thus still receive netmaps through
      * the tunnel after the manager's address has changed.

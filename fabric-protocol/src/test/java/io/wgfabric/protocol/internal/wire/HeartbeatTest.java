@@ -104,7 +104,6 @@ class HeartbeatTest {
                 .peers(5)
                 .caGeneration(6)
                 .rejectedNetmaps(7)
-                .sparseProbes(true)
                 .digest(Bytes.of(new byte[32]))
                 .pendingHandshakes(List.of(NodeId.of(2)))
                 .tunnels(List.of())

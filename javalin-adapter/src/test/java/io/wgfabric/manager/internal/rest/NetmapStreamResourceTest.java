@@ -19,7 +19,6 @@ import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.policy.AccessPolicy;
@@ -27,8 +26,6 @@ import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.InternalCommand;
-import io.wgfabric.core.internal.presence.NodePresenceTracker;
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.client.NetmapStreamClient;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.netmap.Netmap;
@@ -50,8 +47,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.function.UnaryOperator;
 import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
@@ -88,7 +83,7 @@ class NetmapStreamResourceTest {
         NetmapStreamReader(TestRestClient client, String query) throws Exception {
             InputStream stream = client.openStream("/v1/watch" + query);
             reader = new BufferedReader(new InputStreamReader(stream, StandardCharsets.UTF_8));
-            assertEquals(Optional.of(Timing.DEFAULT), NetmapStreamClient.parseTiming(reader.readLine()));
+            assertEquals(NetmapStreamClient.KEEPALIVE, reader.readLine());
         }
 
         JsonNode next() {
@@ -98,7 +93,7 @@ class NetmapStreamResourceTest {
                     return NullNode.getInstance();
                 }
                 JsonNode message = Json.mapper().readTree(line);
-                bytes += message.has("ping") ? 0 : line.length() + 1;
+                bytes += isKeepalive(message) ? 0 : line.length() + 1;
                 if (message.has("netmap")) {
                     List<String> deltaList = new ArrayList<>();
                     message.path("deltas").forEach(delta -> deltaList.add(delta.asString()));
@@ -140,18 +135,24 @@ class NetmapStreamResourceTest {
             return Objects.requireNonNull(current).netmap();
         }
 
+        void nextKeepalive() {
+            if (!isKeepalive(next())) {
+                throw new IllegalStateException("the stream has ended, or has an update");
+            }
+        }
+
         /** Reads until the netmap lists a node. Returns the number of keepalives since the previous netmap. */
-        int pingsUntil(NodeId node) {
-            int pings = 0;
+        int keepalivesUntil(NodeId node) {
+            int keepalives = 0;
             while (true) {
                 JsonNode line = next();
                 assertFalse(line.isNull(), "the stream has ended");
-                if (line.has("ping")) {
-                    pings++;
+                if (isKeepalive(line)) {
+                    keepalives++;
                 } else if (Objects.requireNonNull(current).netmap().member(node).isPresent()) {
-                    return pings;
+                    return keepalives;
                 } else {
-                    pings = 0;
+                    keepalives = 0;
                 }
             }
         }
@@ -213,11 +214,11 @@ class NetmapStreamResourceTest {
             assertNotNull(frames);
             // Once the idle node has this join, a full wait begins.
             NodeId first = manager.join("first").id();
-            idleWatch.pingsUntil(first);
-            activeWatch.pingsUntil(first);
+            idleWatch.keepalivesUntil(first);
+            activeWatch.keepalivesUntil(first);
             TestManager.JoinedNode second = manager.join("second");
 
-            assertTrue(activeWatch.pingsUntil(second.id()) < 3, "a node that may have traffic must not wait");
+            assertTrue(activeWatch.keepalivesUntil(second.id()) < 3, "a node that may have traffic must not wait");
             if (contacted) {
                 ByteBuf frame = Unpooled.buffer();
                 RelayFrame.writeDelimited(
@@ -227,7 +228,7 @@ class NetmapStreamResourceTest {
             }
 
             // Keepalives are about 2 s apart, and an update waits for 10 s.
-            assertEquals(contacted, idleWatch.pingsUntil(second.id()) < 3);
+            assertEquals(contacted, idleWatch.keepalivesUntil(second.id()) < 3);
         }
     }
 
@@ -284,10 +285,10 @@ class NetmapStreamResourceTest {
     }
 
     @Test
-    void upToDateClientReceivesOnlyPings() throws Exception {
+    void upToDateClientReceivesOnlyKeepalives() throws Exception {
         TestManager.JoinedNode peer = manager.join("watching");
         try (NetmapStreamReader watch = new NetmapStreamReader(manager.clientFor(peer), resumeQuery(peer))) {
-            assertTrue(watch.next().has("ping"));
+            assertTrue(isKeepalive(watch.next()));
         }
     }
 
@@ -308,7 +309,7 @@ class NetmapStreamResourceTest {
         TestManager.JoinedNode peer = manager.join("watching");
         long ahead = revision() + 2;
         try (NetmapStreamReader watch = new NetmapStreamReader(manager.clientFor(peer), "?epoch=1&revision=" + ahead)) {
-            assertTrue(watch.next().has("ping"));
+            assertTrue(isKeepalive(watch.next()));
             manager.issueToken(NodeRole.PEER, 1);
             manager.join("late");
             assertTrue(watch.nextNetmap().revision().number() >= ahead);
@@ -378,51 +379,15 @@ class NetmapStreamResourceTest {
             }
             assertThrows(Exception.class, () -> {
                 while (true) {
-                    watches.get(0).next("ping");
+                    watches.get(0).nextKeepalive();
                 }
             });
-            watches.get(1).next("ping");
-            watches.get(NetmapUpdateSender.MAX_STREAMS_PER_NODE).next("ping");
+            watches.get(1).nextKeepalive();
+            watches.get(NetmapUpdateSender.MAX_STREAMS_PER_NODE).nextKeepalive();
         } finally {
             for (NetmapStreamReader watch : watches) {
                 watch.close();
             }
-        }
-    }
-
-    @Test
-    void pingsIdleStream() throws Exception {
-        TestManager.JoinedNode peer = manager.join("watching");
-        try (NetmapStreamReader watch = new NetmapStreamReader(manager.clientFor(peer))) {
-            watch.nextNetmap();
-
-            assertEquals("basic", watch.next("ping").asString());
-        }
-    }
-
-    @Test
-    void streamProbesKeepIdleNodeOnline() throws Exception {
-        TestManager.JoinedNode peer = manager.join("resting");
-        TestRestClient client = manager.clientFor(peer);
-        Heartbeat heartbeat = Heartbeat.builder(1, Revision.ZERO, Revision.ZERO, "0", "kernel")
-                .build();
-        Callable<Boolean> requestIdle = () -> client.send("POST", "/v1/heartbeat", heartbeat)
-                .json()
-                .path("probed")
-                .asBoolean();
-        assertFalse(requestIdle.call(), "a node without a watch stream must not go idle");
-        try (NetmapStreamReader watch = new NetmapStreamReader(client)) {
-            watch.nextNetmap();
-            await().until(requestIdle);
-            // A copy that was meant for a second manager must not end the probes.
-            assertEquals(200, client.send("POST", "/v1/heartbeat", heartbeat).status());
-
-            manager.clock.advance(Timing.DEFAULT.offlineAfter());
-            await().atMost(Duration.ofSeconds(30))
-                    .until(() -> manager.context.presence().status(peer.id()) == NodePresenceTracker.Status.ONLINE);
-
-            manager.submit(new InternalCommand.AdvertiseRoutes(peer.id(), List.of(Prefix.parse("192.168.7.0/24"))));
-            assertFalse(requestIdle.call(), "a subnet router must not go idle");
         }
     }
 
@@ -433,7 +398,7 @@ class NetmapStreamResourceTest {
             watch.nextNetmap();
             manager.issueToken(NodeRole.PEER, 1);
 
-            assertTrue(watch.next().has("ping"));
+            assertTrue(isKeepalive(watch.next()));
         }
     }
 
@@ -639,5 +604,9 @@ class NetmapStreamResourceTest {
     private void allowOnly(String destination) {
         var rule = new AccessRule(List.of(PolicySelector.ANY), List.of(PolicySelector.parse(destination)), null);
         manager.submit(new Command.SetPolicy(new AccessPolicy(null, List.of(rule), null)));
+    }
+
+    private static boolean isKeepalive(JsonNode line) {
+        return line.toString().equals(NetmapStreamClient.KEEPALIVE);
     }
 }

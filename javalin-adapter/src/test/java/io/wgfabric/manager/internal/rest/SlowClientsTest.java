@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.javalin.internal.ConnectionLimits;
 import io.wgfabric.javalin.internal.RestServer;
+import io.wgfabric.protocol.internal.client.NetmapStreamClient;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.io.BufferedReader;
@@ -195,7 +196,7 @@ class SlowClientsTest {
         TestRestClient normal = manager.operatorClient();
         try (BufferedReader watch = new BufferedReader(
                 new InputStreamReader(manager.clientFor(node).openStream("/v1/watch"), StandardCharsets.UTF_8))) {
-            assertTrue(String.valueOf(watch.readLine()).contains("timing"));
+            assertEquals(NetmapStreamClient.KEEPALIVE, watch.readLine());
             assertTrue(String.valueOf(watch.readLine()).contains("netmap"));
             List<SlowClient> slow = new ArrayList<>();
             try {
@@ -212,9 +213,10 @@ class SlowClientsTest {
                     client.client().close();
                 }
             }
-            assertTrue(
-                    String.valueOf(watch.readLine()).contains("ping"),
-                    "watch stream should have received pings in the meantime");
+            assertEquals(
+                    NetmapStreamClient.KEEPALIVE,
+                    watch.readLine(),
+                    "watch stream should have received keepalives in the meantime");
             manager.join("later");
             await().atMost(TIMEOUT).until(() -> watch.readLine().contains("\"delta\""));
         }

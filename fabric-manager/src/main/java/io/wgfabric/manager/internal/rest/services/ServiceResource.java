@@ -23,7 +23,6 @@ import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ApiTag;
 import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
 import io.wgfabric.manager.internal.rest.routing.RestExchange;
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.wire.ReplicaStatus;
 import java.util.List;
 import java.util.function.BiPredicate;
@@ -98,7 +97,7 @@ public final class ServiceResource {
             return new ReplicaStatus(
                     view.cluster().orElseThrow().dns().isEligible(node, service),
                     node.routing().services().contains(service),
-                    view.nodes().size() < Timing.DELAY_REPORTS_FROM && isApplied.test(node.id(), view));
+                    isApplied.test(node.id(), view));
         });
     }
 

@@ -1,7 +1,6 @@
 package io.wgfabric.manager.internal.rest.watch;
 
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
 import io.wgfabric.protocol.internal.netmap.NetmapDelta;
@@ -26,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class IdleNodeUpdateScheduler {
     private static final Duration DELAY_PER_MEMBER = Duration.ofMillis(100);
+    private static final Duration MAX_DELAY = Duration.ofSeconds(10);
 
     /** A netmap that idle nodes may get later. */
     public static final class Deferral {
@@ -129,7 +129,7 @@ public final class IdleNodeUpdateScheduler {
 
     private static Duration delay(Netmap netmap) {
         Duration scaled = DELAY_PER_MEMBER.multipliedBy(netmap.members().size());
-        return scaled.compareTo(Timing.MAX_UPDATE_DELAY) < 0 ? scaled : Timing.MAX_UPDATE_DELAY;
+        return scaled.compareTo(MAX_DELAY) < 0 ? scaled : MAX_DELAY;
     }
 
     private Optional<Deferral> deliver(PublishedNetmap latest) {

@@ -2,15 +2,12 @@ package io.wgfabric.manager.internal.rest.watch;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.manager.http.RestResponse;
-import io.wgfabric.protocol.internal.Timing;
-import io.wgfabric.protocol.internal.codec.Json;
-import io.wgfabric.protocol.internal.wire.KeepaliveMode;
+import io.wgfabric.protocol.internal.client.NetmapStreamClient;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -26,12 +23,14 @@ public final class NetmapStream {
     /** The maximum number of bytes per write. Small writes reveal whether a slow client is still reading. */
     private static final int CHUNK_BYTES = 64 << 10;
 
+    private static final byte[] KEEPALIVE = (NetmapStreamClient.KEEPALIVE + "\n").getBytes(StandardCharsets.US_ASCII);
+
     private final NodeId node;
     private final Instant expires;
     private final int caGeneration;
-    private final Timing timing;
+
     private final RestResponse.StreamOutput output;
-    private final NetmapStreamKeepalive prober;
+
     private final Executor writers;
     private final LongConsumer onUpdateSent;
     private final Consumer<NetmapStream> onEnd;
@@ -59,9 +58,6 @@ public final class NetmapStream {
     private boolean ended;
     private long progressNanos = System.nanoTime();
 
-    /** The longest silence that the node expects, according to the last keepalive line. */
-    private Duration announcedSilence;
-
     /**
      * Opens a watch stream to a node.
      *
@@ -75,7 +71,6 @@ public final class NetmapStream {
             NetmapUpdate.WatchPosition position,
             Instant expires,
             int caGeneration,
-            Timing timing,
             RestResponse.StreamOutput output,
             Executor writers,
             LongConsumer onUpdateSent,
@@ -85,10 +80,7 @@ public final class NetmapStream {
         this.expires = expires;
         this.caGeneration = caGeneration;
         this.output = output;
-        this.timing = timing;
-        announcedSilence = timing.keepaliveInterval();
-        current = StandardCharsets.UTF_8.encode(Json.mapper().writeValueAsString(Map.of("timing", timing)) + "\n");
-        prober = new NetmapStreamKeepalive(timing, output::probe);
+        current = ByteBuffer.wrap(KEEPALIVE).asReadOnlyBuffer();
         this.writers = writers;
         this.onUpdateSent = onUpdateSent;
         this.onEnd = onEnd;
@@ -96,10 +88,6 @@ public final class NetmapStream {
 
     public NodeId node() {
         return node;
-    }
-
-    public NetmapStreamKeepalive prober() {
-        return prober;
     }
 
     public boolean isExpired(Instant now) {
@@ -143,7 +131,7 @@ public final class NetmapStream {
         return lastUpdate;
     }
 
-    /** Sends the stream's first line, the timing, unless an update has already caused that. */
+    /** Sends the stream's first line, a keepalive, unless an update has already caused that. */
     public void start() {
         synchronized (this) {
             if (ended || !tryStartWriting()) {
@@ -193,23 +181,14 @@ public final class NetmapStream {
         return true;
     }
 
-    /**
-     * Probes the node and queues a keepalive line, if either is due. A write in progress stands in for the line.
-     *
-     * @param onAlive receives the age of a probe once the node has answered it
-     */
-    public void keepAlive(long now, Consumer<Duration> onAlive) {
-        boolean probing = prober.tick(now, onAlive);
-        KeepaliveMode mode = prober.mode(now);
+    /** Queues a keepalive line if nothing has been written for the interval. */
+    public void keepAlive(long now, Duration interval) {
         synchronized (this) {
-            // The node must learn of a shorter interval at once, because its deadline is already shorter.
-            boolean isShorter = mode.interval(timing).compareTo(announcedSilence) < 0;
-            if (writing || (!probing && !isShorter && now - progressNanos < announcedSilence.toNanos())) {
+            if (writing || now - progressNanos < interval.toNanos()) {
                 return;
             }
-            announcedSilence = mode.interval(timing);
         }
-        offer((mode.line() + "\n").getBytes(StandardCharsets.US_ASCII));
+        offer(KEEPALIVE);
     }
 
     /** Returns whether a write has made no progress for the given time. */

@@ -12,7 +12,6 @@ import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.manager.http.RestResponse;
 import io.wgfabric.manager.internal.rest.NetmapUpdateSender;
-import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.client.NetmapStreamClient;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
@@ -20,7 +19,6 @@ import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.NetmapFactory.Audience;
 import io.wgfabric.protocol.internal.netmap.NetmapSigner;
 import io.wgfabric.protocol.internal.netmap.PublishedNetmap;
-import io.wgfabric.protocol.internal.wire.KeepaliveMode;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.KeyPair;
@@ -31,7 +29,6 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -72,12 +69,8 @@ class NetmapStreamTest {
         NetmapStream stream = unstartedStream(position);
         stream.start();
         drain();
-        assertIsTiming(received.remove(received.size() - 1));
+        assertEquals(NetmapStreamClient.KEEPALIVE, received.remove(received.size() - 1));
         return stream;
-    }
-
-    private static void assertIsTiming(String line) {
-        assertEquals(Optional.of(Timing.DEFAULT), NetmapStreamClient.parseTiming(line));
     }
 
     private NetmapStream unstartedStream(NetmapUpdate.WatchPosition position) {
@@ -94,15 +87,7 @@ class NetmapStreamTest {
             }
         };
         return new NetmapStream(
-                NodeId.of(1),
-                position,
-                Instant.MAX,
-                1,
-                Timing.DEFAULT,
-                output,
-                Runnable::run,
-                nanos -> timedUpdates++,
-                closed -> {});
+                NodeId.of(1), position, Instant.MAX, 1, output, Runnable::run, nanos -> timedUpdates++, closed -> {});
     }
 
     private void receive(ByteBuffer bytes) {
@@ -190,14 +175,14 @@ class NetmapStreamTest {
     }
 
     @Test
-    void timingIsSentOnceAndPrecedesPendingUpdate() {
+    void firstKeepaliveIsSentOnceAndPrecedesPendingUpdate() {
         NetmapStream stream = unstartedStream(position(1));
         stream.publish(new NetmapUpdate(Audience.ALL, history(1).get(1)));
         stream.start();
         drain();
         stream.start();
         assertEquals(2, received.size());
-        assertIsTiming(received.get(0));
+        assertEquals(NetmapStreamClient.KEEPALIVE, received.get(0));
         assertTrue(received.get(1).startsWith("{\"signature\""));
     }
 
@@ -235,45 +220,29 @@ class NetmapStreamTest {
 
     /** Runs the keepalive timer as if the stream had been silent for this long. */
     private static void keepAlive(NetmapStream stream, int silentSeconds) {
-        stream.keepAlive(System.nanoTime() + silentSeconds * 1_000_000_000L, age -> {});
+        stream.keepAlive(System.nanoTime() + silentSeconds * 1_000_000_000L, NetmapStreamClient.KEEPALIVE_INTERVAL);
     }
 
     @Test
-    void onlyAProbedNodeIsToldOfLongerSilence() {
-        keepAlive(newStream(position(1)), 5);
-        drain();
-        for (KeepaliveMode mode : List.of(KeepaliveMode.ACTIVE, KeepaliveMode.IDLE)) {
-            NetmapStream stream = newStream(position(1));
-            assertFalse(stream.prober().renewLease(mode, System.nanoTime()));
-            keepAlive(stream, 5);
-            drain();
-        }
-        assertEquals(List.of("{\"ping\":\"basic\"}", "{\"ping\":\"active\"}", "{\"ping\":\"idle\"}"), received);
-    }
-
-    @Test
-    void streamStopsBeingQuietWhenTheLeaseExpires() {
+    void sendsKeepaliveOnlyAfterSilence() {
         NetmapStream stream = newStream(position(1));
-        assertFalse(stream.prober().renewLease(KeepaliveMode.ACTIVE, System.nanoTime()));
-        keepAlive(stream, 0);
-        drain();
-        keepAlive(stream, Math.toIntExact(Timing.DEFAULT.probeLease().toSeconds()));
-        drain();
-        keepAlive(stream, Math.toIntExact(Timing.DEFAULT.probeLease().toSeconds()) + 2);
-        assertEquals(List.of("{\"ping\":\"active\"}", "{\"ping\":\"basic\"}", "{\"ping\":\"basic\"}"), received);
+        keepAlive(stream, 30);
+        assertEquals(List.of(), received);
+        keepAlive(stream, 45);
+        assertEquals(List.of(NetmapStreamClient.KEEPALIVE), received);
     }
 
     @Test
-    void pingDoesNotDelayNetmapUpdate() {
+    void keepaliveDoesNotDelayNetmapUpdate() {
         List<PublishedNetmap> history = history(1);
         NetmapStream stream = newStream(position(1));
-        keepAlive(stream, 3);
+        keepAlive(stream, 45);
         stream.publish(new NetmapUpdate(Audience.ALL, history.get(1)));
-        keepAlive(stream, 3);
+        keepAlive(stream, 45);
         drain();
-        assertEquals(2, received.size(), "no ping should be sent while an update is pending: " + received);
-        assertEquals("{\"ping\":\"basic\"}", received.get(0));
-        assertEquals(1, timedUpdates, "pings must not count toward update latency");
+        assertEquals(2, received.size(), "no keepalive should be sent while an update is pending: " + received);
+        assertEquals(NetmapStreamClient.KEEPALIVE, received.get(0));
+        assertEquals(1, timedUpdates, "keepalives must not count toward update latency");
     }
 
     @Test
