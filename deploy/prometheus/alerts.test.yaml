@@ -377,7 +377,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: fabric, severity: warning}
             exp_annotations:
-              summary: 'More than a fifth of the nodes are offline'
+              summary: 'More than a fifth of the nodes are silent'
               runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#node-down'
       - eval_time: 7m
         alertname: FabricNodeDown

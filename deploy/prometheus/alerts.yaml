@@ -163,7 +163,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'More than a fifth of the nodes are offline'
+          summary: 'More than a fifth of the nodes are silent'
           runbook_url: 'https://github.com/wgfabric/wireguard-fabric/blob/main/docs/runbook/monitoring.md#node-down'
 
       - alert: FabricTunnelDown

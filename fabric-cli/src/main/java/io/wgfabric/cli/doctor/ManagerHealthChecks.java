@@ -62,7 +62,6 @@ final class ManagerHealthChecks {
             @Nullable Duration clockOffset,
             @Nullable StatusResponse status,
             @Nullable FabricClientException error) {
-
         String name() {
             return status == null ? address : status.manager().name().text();
         }

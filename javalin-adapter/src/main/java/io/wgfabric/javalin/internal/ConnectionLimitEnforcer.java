@@ -282,7 +282,6 @@ final class ConnectionLimitEnforcer extends Handler.Wrapper implements Connectio
                 owner = principal;
                 evicted = authenticated.add(principal, this);
             }
-
             if (!NodeId.isValid(principal)) {
                 handshakes.addOperatorAddress(ClientIpNormalizer.normalize(address));
             }

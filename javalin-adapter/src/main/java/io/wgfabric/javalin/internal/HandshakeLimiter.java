@@ -71,7 +71,6 @@ final class HandshakeLimiter {
 
     private final ReverseProxySettings proxies;
     private final ProxyProtocolFactory proxyProtocol;
-
     private final Map<Outcome, LongAdder> counts = new EnumMap<>(Outcome.class);
 
     // Guarded by this.
@@ -85,7 +84,6 @@ final class HandshakeLimiter {
         proxyProtocol = new ProxyProtocolFactory(proxies);
         freeTurns = concurrency;
         queue = new HandshakeQueue<>(capacity);
-
         Stream.of(Outcome.values()).forEach(outcome -> counts.put(outcome, new LongAdder()));
     }
 
@@ -196,7 +194,6 @@ final class HandshakeLimiter {
     private void dispatch(int endedTurns) {
         QueuedConnection next;
         List<QueuedConnection> excess;
-
         synchronized (this) {
             freeTurns += endedTurns;
             next = freeTurns > 0 ? queue.poll() : null;

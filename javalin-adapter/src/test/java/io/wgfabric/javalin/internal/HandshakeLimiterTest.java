@@ -25,7 +25,6 @@ import org.junit.jupiter.api.Timeout;
 class HandshakeLimiterTest {
     @Test
     void agentRecognizesAShedHandshake() throws Exception {
-
         var limiter = new HandshakeLimiter(/* concurrency= */ 0, /* capacity= */ 0, ReverseProxySettings.NONE);
         var ssl = new SslContextFactory.Server();
         ssl.setSslContext(SSLContext.getDefault());
@@ -44,7 +43,6 @@ class HandshakeLimiterTest {
                         failure::toString);
                 assertSame(failure, client.streamConnectFailure());
             }
-
             assertEquals(0, limiter.count(HandshakeLimiter.Outcome.ADMITTED).sum());
         } finally {
             server.stop();

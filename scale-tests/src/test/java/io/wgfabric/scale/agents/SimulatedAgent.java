@@ -42,7 +42,6 @@ final class SimulatedAgent implements NetmapStreamClient.Listener {
     private final SimulatedNodeCredentials node;
     private final Consumer<Counter> counter;
     private final NetmapStreamClient watch;
-
     private final HeartbeatSender sender;
     private final CompletableFuture<Long> firstStream = new CompletableFuture<>();
     private final Semaphore newStreams = new Semaphore(0);

@@ -30,7 +30,7 @@ public final class FlowLogBenchmark {
     /** Longer than the first window after a change of the setting, which a node reads even if it is empty. */
     private static final int SETTLE_SECONDS = 20;
 
-    /** Two heartbeat intervals of an idle node. */
+    /** Long enough for many heartbeats and keepalives of an idle node. */
     private static final int IDLE_SECONDS = 200;
 
     private final BenchmarkRun run;

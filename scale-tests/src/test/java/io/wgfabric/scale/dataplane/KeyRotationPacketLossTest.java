@@ -42,7 +42,7 @@ final class KeyRotationPacketLossTest {
     private static final int KILLS = Integer.getInteger("fabric.kills", 2);
 
     /** How long a node is cut off. It is reported offline in this time, but key rotation still waits for it. */
-    private static final Duration PARTITION_DURATION = Duration.ofSeconds(20);
+    private static final Duration PARTITION_DURATION = Duration.ofSeconds(30);
 
     private final ClusterDriver cluster = PacketLossTestHarness.sharedCluster();
     private final KeyRotationDriver rotations = new KeyRotationDriver(cluster);

@@ -160,7 +160,6 @@ public final class EndpointPublisher {
             var request = new UpdateEndpointsRequest(endpoints, null);
             client.call("PUT", "/v1/nodes/" + identity.node() + "/endpoints", request, Void.class);
         } catch (ControlPlaneException e) {
-
             boolean warn = e.is(ApiProblemType.NODE_IN_TWO_PLACES)
                     && (cloneWarningBackoff == null || cloneWarningBackoff.isDue(clock.nanoTime()));
             if (warn && cloneWarningBackoff == null) {

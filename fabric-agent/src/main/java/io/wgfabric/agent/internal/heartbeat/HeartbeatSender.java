@@ -50,6 +50,10 @@ public final class HeartbeatSender {
             HeartbeatResponse response =
                     target.call("POST", "/v1/heartbeat", heartbeat, HeartbeatResponse.class, timeout(lease));
             client.setLease(response.lease());
+            // A manager that is cut off from the others ends its streams, but later than a short lease runs out.
+            if (response.stale() != null && response.lease().isShort()) {
+                watch.abandon(stream);
+            }
             return response;
         } catch (ControlPlaneException e) {
             if (e.status() == ControlPlaneException.UNREACHABLE) {

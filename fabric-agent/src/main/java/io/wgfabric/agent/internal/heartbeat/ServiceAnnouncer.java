@@ -78,7 +78,6 @@ public final class ServiceAnnouncer {
                 throw new IOException(describePending(ineligible, listed)
                         + "the service does not exist, or this node lacks its tag; see 'fabric service list'");
             }
-
         } catch (ExecutionException e) {
             throw new IOException(subject + Objects.requireNonNull(e.getCause()).getMessage(), e);
         } catch (TimeoutException e) {

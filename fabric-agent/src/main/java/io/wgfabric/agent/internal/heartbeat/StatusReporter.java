@@ -81,12 +81,13 @@ public final class StatusReporter {
     private final Instant startedAt;
     private final DataPlaneHealth health;
 
-    // These four fields are written only by the reconcile thread.
+    // These five fields are written only by the reconcile thread.
     private volatile ReconcileStatus status = ReconcileStatus.NONE;
 
     private volatile PacketFilterStatus filterStatus = PacketFilterStatus.ACTIVE;
     private volatile @Nullable String passError;
     private @Nullable Netmap appliedNetmap;
+    private boolean wasDown;
 
     // Written only by the reporter thread.
     private volatile @Nullable Instant lastContact;
@@ -102,6 +103,7 @@ public final class StatusReporter {
     private boolean warnedUnreachable;
     private boolean warnedWrongServer;
     private boolean warnedTooOld;
+    private boolean isReportPending;
     private Instant nextNetworkCheck = Instant.MIN;
     private @Nullable ScheduledFuture<?> nextHeartbeat;
 
@@ -169,9 +171,14 @@ public final class StatusReporter {
 
     /** Like {@link #reportNow}, for news that all nodes may have at the same time. */
     private void reportSoon() {
-        long delayNanos =
-                ThreadLocalRandom.current().nextLong(client.lease().spread().toNanos() + 1);
-        executor.execute(() -> scheduleHeartbeat(Duration.ofNanos(delayNanos)));
+        executor.execute(() -> {
+            // The earliest of many random delays would be short.
+            if (!isReportPending) {
+                isReportPending = true;
+                long spreadNanos = client.lease().spread().toNanos();
+                scheduleHeartbeat(Duration.ofNanos(ThreadLocalRandom.current().nextLong(spreadNanos + 1)));
+            }
+        });
     }
 
     /** Like {@link #reportNow}, but blocks, and throws {@link ControlPlaneException} if no manager accepts it. */
@@ -254,11 +261,13 @@ public final class StatusReporter {
                 || !before.replicas().equals(after.replicas());
     }
 
-    /** Sets the error of the last reconcile pass, or null. The first of a series of errors is reported at once. */
+    /** Sets the error of the last reconcile pass, or null. A change in the node's health is reported at once. */
     public void setReconcileError(@Nullable String error) {
-        boolean isFirst = passError == null && error != null;
+        boolean isDown = health.failure() != null || filterStatus.blocksTunnel();
+        boolean hasChanged = (passError == null) != (error == null) || isDown != wasDown;
         passError = error;
-        if (isFirst && lastContact != null && !executor.isShutdown()) {
+        wasDown = isDown;
+        if (hasChanged && lastContact != null && !executor.isShutdown()) {
             reportNow();
         }
     }
@@ -312,6 +321,7 @@ public final class StatusReporter {
             nextHeartbeat.cancel(false);
             nextHeartbeat = null;
         }
+        isReportPending = false;
         attempt(this::runHeartbeat);
         scheduleHeartbeat(client.lease().renewEvery().minusNanos(System.nanoTime() - startNanos));
     }

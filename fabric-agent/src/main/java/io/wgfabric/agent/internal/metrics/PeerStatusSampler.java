@@ -18,7 +18,6 @@ public final class PeerStatusSampler {
 
     /** Returns the reports for the next heartbeat, given all of them in the order of peer IDs. */
     public List<TunnelStatus> next(List<TunnelStatus> all) {
-
         if (all.size() < Heartbeat.MAX_TUNNELS) {
             return all;
         }

@@ -258,7 +258,6 @@ public final class NetmapReceiver implements AutoCloseable {
             if (slug.equals(ApiProblemType.NODE_REMOVED.slug())) {
                 removalReason = NetmapStreamClient.exclusionReason(message);
                 onChange.run();
-
             } else if (slug.equals(ApiProblemType.CERTIFICATE_EXPIRED.slug())) {
                 renewer.markExpired();
             } else {

@@ -37,7 +37,7 @@ final class NodeExpiryController {
     /** When this manager became the Raft leader, according to {@link NodePresenceTracker#now}. */
     private @Nullable Instant leaderSince;
 
-    /** When the current iteration began. A pause of this process since then must not count as a node's silence. */
+    /** When the current iteration began. */
     private Instant passStart = Instant.MIN;
 
     NodeExpiryController(CommandSubmitter submitter, NodePresenceTracker presence) {

@@ -94,12 +94,14 @@ final class NodeKeyRotationController {
         List<NodeId> unconverged = unconverged(view, node, rotation);
         boolean converged = unconverged.stream().allMatch(this::isSkipped);
         Instant convergedSince = progress.convergedSince() == null ? now : progress.convergedSince();
-        // A timeout would skip the silent nodes too, so a mass failure restarts the timer.
-        boolean awaitsSilentNode = unconverged.stream().anyMatch(id -> presence.isSilent(id) && !isSkipped(id));
-        Instant startedAt = presence.isMassFailure() && awaitsSilentNode ? now : progress.startedAt();
+        // A timeout would skip the silent nodes too, so a mass failure restarts the timer. Nodes can fake one, so the
+        // rotation's age limits that.
+        boolean isYoung =
+                submitter.commandTime(view).isBefore(rotation.started().plus(NodePresenceTracker.MAX_WAIT));
+        Instant startedAt = presence.isMassFailure() && isYoung ? now : progress.startedAt();
         phases.put(node.id(), new PhaseProgress(rotation, startedAt, converged ? convergedSince : null));
         boolean offline = presence.isOffline(node.id());
-        boolean timedOut = !now.isBefore(startedAt.plus(PHASE_TIMEOUT));
+        boolean timedOut = presence.runningTimeSince(startedAt).compareTo(PHASE_TIMEOUT) >= 0;
         boolean drained = converged && !now.isBefore(convergedSince.plus(DRAIN_DELAY));
         if (timedOut
                 && !offline

@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NodePresenceTracker {
     /** The silence after which the managers give up on a node even during a mass failure, and no longer count it. */
-    static final Duration MAX_WAIT = Duration.ofHours(1);
+    public static final Duration MAX_WAIT = Duration.ofHours(1);
 
     /** A mass failure affects more than one in this many nodes. The loss of one of three managers affects more. */
     private static final int MASS_FAILURE_DIVISOR = 5;
@@ -91,7 +91,6 @@ public final class NodePresenceTracker {
             @Nullable Sender sender,
             Heartbeat heartbeat,
             Lease lease) {
-
         /**
          * Merges two heartbeat records of a node. Returns the newer one, with the earlier "online since" time if the
          * node stayed online.
@@ -166,16 +165,16 @@ public final class NodePresenceTracker {
      * The result of the latest {@link #update}.
      *
      * @param ordinaryLease the lease for the current size of the cluster
-     * @param massFailureAt the last time at which there was a mass failure; null if there has been none
+     * @param massFailureAt the last time at which there was a mass failure, or else when this manager started, because
+     *     it does not know of an earlier one
      */
-    private record Census(
-            Instant at, Lease ordinaryLease, @Nullable Instant massFailureAt) {}
+    private record Census(Instant at, Lease ordinaryLease, boolean isMassFailure, Instant massFailureAt) {}
 
     /** Creates a tracker. The clock must be monotonic, so that setting the time cannot mark nodes offline. */
     public NodePresenceTracker(InstantSource clock) {
         this.clock = clock;
         startedAt = clock.instant();
-        census = new Census(startedAt, Lease.INITIAL, null);
+        census = new Census(startedAt, Lease.INITIAL, false, startedAt);
     }
 
     /** Returns the current time on the clock that all timestamps of this class use. */
@@ -185,7 +184,6 @@ public final class NodePresenceTracker {
 
     /** Records the heartbeat of a manager that has no agent. */
     public void recordHeartbeat(NodeId node, Heartbeat heartbeat) {
-
         recordHeartbeat(node, null, heartbeat, census.ordinaryLease());
     }
 
@@ -260,7 +258,6 @@ public final class NodePresenceTracker {
      * lease, so that neither a manager restart nor a recent join marks it offline.
      */
     public Status status(NodeId node) {
-
         if (isOffline(node)) {
             return Status.OFFLINE;
         }
@@ -313,19 +310,17 @@ public final class NodePresenceTracker {
     public boolean mayGiveUpOn(NodeId node, Duration wait) {
         Census current = census;
         Duration silence = pauses.runningTime(silentSince(node), current.at());
-        Instant massFailureAt = current.massFailureAt();
-        if (massFailureAt != null && silence.compareTo(MAX_WAIT) < 0) {
-            silence = Collections.min(List.of(silence, pauses.runningTime(massFailureAt, current.at())));
+        if (silence.compareTo(MAX_WAIT) < 0) {
+            silence = Collections.min(List.of(silence, pauses.runningTime(current.massFailureAt(), current.at())));
         }
-        return silence.compareTo(Collections.max(List.of(
-                        wait, current.ordinaryLease().ttl(), leaseOf(node).ttl())))
-                >= 0;
+        Duration required = Collections.max(
+                List.of(wait, current.ordinaryLease().ttl(), leaseOf(node).ttl()));
+        return silence.compareTo(required) >= 0;
     }
 
     /** Returns whether many nodes were silent at once at the latest {@link #update}. */
     public boolean isMassFailure() {
-        Census current = census;
-        return current.at().equals(current.massFailureAt());
+        return census.isMassFailure();
     }
 
     /**
@@ -354,7 +349,8 @@ public final class NodePresenceTracker {
         } else if (!isMassFailure && isMassFailure()) {
             LOGGER.log(Level.INFO, "The mass failure has ended; {0} of {1} nodes are silent", silent, counted);
         }
-        census = new Census(now, Lease.forCluster(nodes.size()), isMassFailure ? now : census.massFailureAt());
+        census = new Census(
+                now, Lease.forCluster(nodes.size()), isMassFailure, isMassFailure ? now : census.massFailureAt());
     }
 
     /** Records that this manager has not run for the given time until now. */
@@ -380,7 +376,12 @@ public final class NodePresenceTracker {
 
     /** Returns how long this manager has run since {@link #silentSince}. */
     public Duration silence(NodeId node) {
-        return pauses.runningTime(silentSince(node), clock.instant());
+        return runningTimeSince(silentSince(node));
+    }
+
+    /** Returns the time since an instant, without the pauses of this manager. */
+    public Duration runningTimeSince(Instant start) {
+        return pauses.runningTime(start, clock.instant());
     }
 
     public void retain(Predicate<NodeId> isMember) {
@@ -405,7 +406,6 @@ public final class NodePresenceTracker {
         if (!receivedGossip && Duration.between(startedAt, now).compareTo(Lease.INITIAL.ttl()) < 0) {
             PresenceGossip.requestHeartbeats(log);
         }
-
         PresenceGossip.sendHeartbeats(log, drain(pendingGossip, (node, last) -> toGossip(node, last, now)));
         PresenceGossip.sendTunnelReports(
                 log, drain(pendingPairGossip, (node, reports) -> toGossip(node, reports, now)));
@@ -432,7 +432,6 @@ public final class NodePresenceTracker {
     /** Merges a datagram from another manager. Drops it if it is malformed. */
     public void onGossip(String sender, byte[] bytes) {
         Instant now = clock.instant();
-
         PresenceGossip.Datagram datagram = PresenceGossip.decode(bytes).orElse(null);
         if (datagram instanceof PresenceGossip.Heartbeats batch) {
             onHeartbeats(sender, batch.heartbeats(), now);

@@ -35,7 +35,6 @@ import io.wgfabric.protocol.internal.crypto.NodeIdentity;
 import io.wgfabric.protocol.internal.netmap.SignedNetmap;
 import io.wgfabric.protocol.internal.wire.JoinRequest;
 import io.wgfabric.protocol.internal.wire.JoinResponse;
-import io.wgfabric.protocol.internal.wire.Lease;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.security.PublicKey;
@@ -62,6 +61,9 @@ public final class NodeJoinService {
 
     /** The source address that the audit log shows for a join from within this process. */
     private static final String LOCAL_ADDRESS = "127.0.0.1";
+
+    /** How long a join waits for the lease of its predecessor to run out. An agent retries a join for 90 s. */
+    private static final Duration MAX_NAME_WAIT = Duration.ofMinutes(1);
 
     private static final Executor NEXT_POLL = CompletableFuture.delayedExecutor(500, TimeUnit.MILLISECONDS);
 
@@ -211,8 +213,7 @@ public final class NodeJoinService {
         boolean isAlive = tracker.last(predecessor)
                 .filter(last -> last.at().isAfter(start))
                 .isPresent();
-        Instant deadline =
-                start.plus(Lease.forCluster(view.nodes().size()).ttl()).plus(Lease.RESPONSE_TIMEOUT);
+        Instant deadline = start.plus(MAX_NAME_WAIT);
         return isReplica || isAlive || tracker.isMassFailure() || tracker.now().isAfter(deadline)
                 ? CompletableFuture.completedFuture(null)
                 : CompletableFuture.runAsync(() -> {}, NEXT_POLL)

@@ -67,9 +67,9 @@ class JsonTest {
                 .pendingHandshakes(List.of(GoldenFileFixtures.NODE))
                 .tunnels(List.of(TunnelStatus.direct(GoldenFileFixtures.NODE, 12L)))
                 .build());
-        values.add(new HeartbeatResponse(Lease.forCluster(30), null, null));
+        values.add(new HeartbeatResponse(Lease.forCluster(30), true, null, null));
         values.add(new HeartbeatResponse(
-                Lease.SHORT, new HeartbeatResponse.MonitoringAssignment(List.of(), List.of()), null));
+                Lease.SHORT, null, new HeartbeatResponse.MonitoringAssignment(List.of(), List.of()), null));
         values.add(new CertificateRequest(GoldenFileFixtures.bytes(5, 5)));
         values.add(new CertificateResponse(GoldenFileFixtures.bytes(5, 6), List.of(CA)));
         values.add(new PresharedKeyRequest(List.of(pair)));

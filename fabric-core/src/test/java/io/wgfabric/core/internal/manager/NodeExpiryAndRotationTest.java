@@ -480,4 +480,21 @@ class NodeExpiryAndRotationTest {
         advance(Duration.ofSeconds(1));
         assertTrue(node.get().isExpired());
     }
+
+    @Test
+    void nodesThatFakeAMassFailureDelayARotationOnlyForAnHour() {
+        join(6);
+        submit(new Command.RotateNodeKey(NODE));
+        submit(
+                new Actor(Actor.Kind.PEER, NODE.text(), "192.0.2.1"),
+                new InternalCommand.PublishKey(NODE, InterfaceSlot.SPARE, TestStateMachine.key(9)));
+
+        for (int round = 0; round < 2; round++) {
+            reportConverged(List.of(NODE), NodeId.of(4), NodeId.of(5), NodeId.of(6));
+            advanceWithHeartbeats(Duration.ofMinutes(33), 1, 3);
+        }
+
+        assertTrue(presence.isMassFailure());
+        assertEquals(KeyRotation.Phase.REKEY_MAIN, phase());
+    }
 }

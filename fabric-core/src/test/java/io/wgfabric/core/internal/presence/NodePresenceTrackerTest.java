@@ -211,4 +211,19 @@ class NodePresenceTrackerTest {
         now = now.plus(LEASE.ttl()).minusSeconds(2);
         assertEquals(Status.OFFLINE, presence.status(NODE));
     }
+
+    @Test
+    void restartedManagerWaitsBeforeItGivesUpOnANodeThatWasAlreadySilent() {
+        presence.recordHeartbeat(NODE, heartbeat(1));
+        now = now.plusSeconds(600);
+        var restarted = new NodePresenceTracker(clock);
+        presence.gossip(ReplicatedLogStub.create(datagram -> restarted.onGossip("m1", datagram)));
+        restarted.update(List.of());
+
+        assertTrue(restarted.isOffline(NODE));
+        assertFalse(restarted.mayGiveUpOn(NODE, Duration.ZERO));
+        now = now.plus(LEASE.ttl());
+        restarted.update(List.of());
+        assertTrue(restarted.mayGiveUpOn(NODE, Duration.ZERO));
+    }
 }

@@ -113,7 +113,6 @@ public record StatusResponse(
             @TextOf(NodeInfo.Status.class) String status,
             int maxFeatureLevel,
             @Nullable Boolean tunnel) {
-
         /** Returns whether the responding manager has no replication connection to this one. */
         public boolean lacksConnection() {
             return role.equals(ManagerRole.UNREACHABLE.text());

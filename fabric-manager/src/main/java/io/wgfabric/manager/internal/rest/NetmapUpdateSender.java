@@ -304,7 +304,6 @@ public final class NetmapUpdateSender implements AutoCloseable {
                 .orElse(null);
         for (NetmapStream stream : receivers) {
             if (deferral == null || !isIdle(view, stream.node()) || !canWait(stream, deferral)) {
-
                 stream.publish(update);
             }
         }

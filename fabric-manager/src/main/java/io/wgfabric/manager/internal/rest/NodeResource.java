@@ -71,7 +71,6 @@ final class NodeResource {
     private final RestApiDependencies context;
     private final Membership nodes;
     private final AsyncRestResponder support;
-
     private final RateLimiter updateLimiter = new RateLimiter(System::nanoTime, UPDATE_BURST, UPDATES_PER_SECOND);
 
     NodeResource(RestApiDependencies context, AsyncRestResponder support) {
@@ -160,6 +159,7 @@ final class NodeResource {
                 200,
                 new HeartbeatResponse(
                         lease,
+                        support.isLeaderless() ? true : null,
                         monitoring,
                         SignInExpiry.of(view, node, context.fabric().time()).orElse(null)));
     }

@@ -45,7 +45,6 @@ public record RestApiDependencies(
         NetmapPublisher netmaps,
         RejectedRequestAuditor rejections,
         NodePresenceTracker presence,
-
         OutdatedNetmapDetector drift,
         NodeId self,
         ReverseProxySettings proxies,

@@ -137,7 +137,6 @@ final class ManagerBackgroundTasks implements AutoCloseable {
         FabricStateReplica fabric = context.fabric();
         NodePresenceTracker presence = context.presence();
         RejectedRequestAuditor rejections = context.rejections();
-
         executor.execute(this::runControlLoop);
         schedule(
                 FLUSH_INTERVAL,
@@ -222,7 +221,6 @@ final class ManagerBackgroundTasks implements AutoCloseable {
     /** Checks that each online node has the expected netmap. It uses the heartbeats that managers share. */
     private void checkDrift() {
         int clusterSize = context.fabric().view().nodes().size();
-
         // A large cluster has a longer grace period, so it can be checked less often.
         if (driftChecks++ % (1 + clusterSize / NODES_PER_DRIFT_CHECK) != 0) {
             return;

@@ -47,7 +47,7 @@ class NodeLifecycleTest extends ManagerTestBase {
                 new InputStreamReader(manager.clientFor(node).openStream("/v1/watch"), StandardCharsets.UTF_8));
     }
 
-    /** Returns the next message of the watch stream that is neither a ping nor the timing. */
+    /** Returns the next message of the watch stream that is not a keepalive. */
     private static JsonNode nextMessage(BufferedReader lines) throws Exception {
         JsonNode line = Json.mapper().readTree(String.valueOf(lines.readLine()));
         while (line.toString().equals(NetmapStreamClient.KEEPALIVE)) {

@@ -65,7 +65,6 @@ public final class Backoff {
 
     /** Starts again with short delays, because an attempt has succeeded. */
     public void reset() {
-
         ceiling = INITIAL_CEILING;
     }
 }

@@ -106,7 +106,6 @@ public final class ControlPlaneException extends RuntimeException {
                     new Revision(problem.path("revision").asLong(0)));
         } catch (JacksonException | IllegalArgumentException e) {
             // The body is not a problem document, so only the status is known.
-
         }
         return new ControlPlaneException(status, slug, detail, asOf, parseRetryAfter(headers));
     }

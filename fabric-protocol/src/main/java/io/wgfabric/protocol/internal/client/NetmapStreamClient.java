@@ -18,6 +18,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
@@ -79,7 +80,6 @@ public final class NetmapStreamClient implements AutoCloseable {
             @Nullable String netmap,
             @Nullable List<String> deltas,
             @Nullable String pending,
-
             @Nullable ProbeInstruction probe,
             @Nullable Boolean refreshRelays,
             @Nullable String excluded,
@@ -98,7 +98,7 @@ public final class NetmapStreamClient implements AutoCloseable {
     private final Thread watchdog;
     private volatile boolean closed;
     private volatile long lastLineNanos;
-    private volatile @Nullable InputStream activeStream;
+    private final AtomicReference<@Nullable InputStream> activeStream = new AtomicReference<>();
     private final AtomicLong streamCount = new AtomicLong();
 
     /** Whether the reader thread is opening a stream. It may be interrupted in that state. Guarded by {@code this}. */
@@ -129,7 +129,7 @@ public final class NetmapStreamClient implements AutoCloseable {
 
     /** Returns the sequence number of the open stream, starting at 1, or 0 if none is open. */
     public long currentStream() {
-        return activeStream == null ? 0 : streamCount.get();
+        return activeStream.get() == null ? 0 : streamCount.get();
     }
 
     private void run() {
@@ -138,9 +138,8 @@ public final class NetmapStreamClient implements AutoCloseable {
             ControlPlaneException failure = null;
             try (InputStream stream = connect("/v1/watch" + listener.query())) {
                 lastLineNanos = System.nanoTime();
-
                 streamCount.incrementAndGet();
-                activeStream = stream;
+                activeStream.set(stream);
                 listener.onOpen();
                 read(stream, backoff);
             } catch (ControlPlaneException e) {
@@ -155,7 +154,7 @@ public final class NetmapStreamClient implements AutoCloseable {
                 // The node gets no updates without a watch, so reconnect regardless of what this manager sent.
                 LOGGER.log(Level.DEBUG, "Watch stream failed: {0}", e.getMessage());
             } finally {
-                activeStream = null;
+                activeStream.set(null);
             }
             Lease lease = client.lease();
             LockSupport.parkNanos((failure == null ? backoff.next(lease) : backoff.next(failure, lease)).toNanos());
@@ -180,12 +179,17 @@ public final class NetmapStreamClient implements AutoCloseable {
     /** Passes netmap updates to the listener until the stream ends, or the listener rejects one. */
     private void read(InputStream stream, Backoff backoff) throws IOException {
         BufferedReader lines = new BufferedReader(new InputStreamReader(stream, StandardCharsets.UTF_8));
+        boolean isFirst = true;
         for (String text = lines.readLine(); text != null && !closed; text = lines.readLine()) {
             lastLineNanos = System.nanoTime();
             if (!dispatch(text)) {
                 return;
             }
-            backoff.reset();
+            // Every stream starts with a keepalive, even one that fails again and again.
+            if (!isFirst) {
+                backoff.reset();
+            }
+            isFirst = false;
         }
     }
 
@@ -241,7 +245,7 @@ public final class NetmapStreamClient implements AutoCloseable {
     /** Aborts a read that is blocked on an unresponsive manager. */
     private void runWatchdog() {
         while (!closed) {
-            long silenceNanos = activeStream == null ? 0 : System.nanoTime() - lastLineNanos;
+            long silenceNanos = activeStream.get() == null ? 0 : System.nanoTime() - lastLineNanos;
             if (silenceNanos >= READ_TIMEOUT.toNanos()) {
                 lastLineNanos = System.nanoTime();
                 abandon(currentStream());
@@ -251,10 +255,11 @@ public final class NetmapStreamClient implements AutoCloseable {
         }
     }
 
-    /** Moves to another manager because that of the given stream does not respond. Ignores a stream that has ended. */
+    /** Moves to another manager because that of the given stream has failed. Ignores a stream that has ended. */
     public void abandon(long stream) {
-        InputStream open = activeStream;
-        if (open != null && stream == currentStream()) {
+        InputStream open = activeStream.get();
+        // Clearing the stream here keeps the caller's next request from preferring that manager again.
+        if (open != null && stream == streamCount.get() && activeStream.compareAndSet(open, null)) {
             client.demoteStreamManager();
             client.reconnect();
             closeQuietly(open);
@@ -269,7 +274,7 @@ public final class NetmapStreamClient implements AutoCloseable {
             }
         }
         LockSupport.unpark(reader);
-        closeQuietly(activeStream);
+        closeQuietly(activeStream.get());
     }
 
     private static void closeQuietly(@Nullable InputStream stream) {

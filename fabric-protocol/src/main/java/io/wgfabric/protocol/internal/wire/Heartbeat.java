@@ -60,13 +60,11 @@ public record Heartbeat(
         int caGeneration,
         @Nullable Bytes digest,
         long rejectedNetmaps,
-
         @Nullable List<NodeId> pendingHandshakes,
         @Nullable List<TunnelStatus> tunnels,
         @Nullable String filterError,
         @Nullable ForwardingReport forwarding,
         @Nullable List<Prefix> exitSubnets,
-
         @Nullable String failure,
         @Nullable String reconcileError,
         @Nullable List<Prefix> declinedRoutes,
@@ -259,7 +257,6 @@ public record Heartbeat(
         private int caGeneration;
         private @Nullable Bytes digest;
         private long rejectedNetmaps;
-
         private @Nullable List<NodeId> pendingHandshakes;
         private @Nullable List<TunnelStatus> tunnels;
         private @Nullable String filterError;

@@ -12,11 +12,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * A manager's response to a heartbeat.
  * @param lease the node's renewed lease
+ * @param stale true if the manager knows no leader, and may be unable to share the heartbeat; otherwise null
  * @param monitoring what the node must monitor; null unless it takes part in failover
  * @param signIn when the sign-in of the node's owner expires; null if the node does not expire
  */
 public record HeartbeatResponse(
         Lease lease,
+        @Nullable Boolean stale,
         @Nullable MonitoringAssignment monitoring,
         @Nullable SignInStatus signIn) {
     public HeartbeatResponse {

@@ -46,7 +46,7 @@ public final class AuthFilter {
 
     public static final int ANONYMOUS_PER_SECOND = 50;
 
-    /** The maximum burst of requests per node. An agent needs one every five seconds, plus a few for its keys. */
+    /** The maximum burst of requests per node. An agent needs at most one per second, plus a few for its keys. */
     static final int NODE_BURST = 200;
 
     static final int NODE_PER_SECOND = 20;

@@ -28,9 +28,7 @@ public final class NetmapStream {
     private final NodeId node;
     private final Instant expires;
     private final int caGeneration;
-
     private final RestResponse.StreamOutput output;
-
     private final Executor writers;
     private final LongConsumer onUpdateSent;
     private final Consumer<NetmapStream> onEnd;
