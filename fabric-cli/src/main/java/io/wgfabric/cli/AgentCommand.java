@@ -20,7 +20,6 @@ import io.wgfabric.protocol.internal.node.JoinClient;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
-import io.wgfabric.protocol.internal.system.SchedulingDelay;
 import io.wgfabric.protocol.internal.system.UdpPortAvailabilityChecker;
 import io.wgfabric.protocol.internal.system.WireGuardPorts;
 import io.wgfabric.protocol.internal.wire.JoinResponse;
@@ -206,7 +205,6 @@ abstract class AgentCommand implements Callable<Integer> {
         @Override
         public Integer call() throws IOException, InterruptedException {
             logOptions.apply();
-            SchedulingDelay.PROCESS.sampleThread();
             NodeName nodeName = new NodeName(name == null ? DefaultNodeName.toNodeName("peer") : name);
             credential.validate(managerOption.addressStrings());
             boolean joins = true;
@@ -333,7 +331,6 @@ abstract class AgentCommand implements Callable<Integer> {
         @Override
         public Integer call() throws IOException, InterruptedException {
             logOptions.apply();
-            SchedulingDelay.PROCESS.sampleThread();
             var unused = resume(nodeOptions.store());
             return 0;
         }

@@ -24,7 +24,6 @@ import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.VerifiedNetmap;
-import io.wgfabric.protocol.internal.system.SchedulingDelay;
 import io.wgfabric.protocol.internal.wire.GatewayKeys;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import io.wgfabric.protocol.internal.wire.HeartbeatResponse;
@@ -332,9 +331,7 @@ public final class StatusReporter {
     private void runHeartbeat(boolean periodic) throws IOException {
         receiver.retryStorage();
         health.update(paths.lacksRelay(), status.stats().reports());
-        // On a starved host, tunnel reports wait for the next heartbeat that is needed anyway.
-        boolean pairsReported = SchedulingDelay.PROCESS.isStarved()
-                || sampler.hasReported(status.stats().reports());
+        boolean pairsReported = sampler.hasReported(status.stats().reports());
         Netmap netmap = receiver.netmap();
 
         boolean skip = periodic

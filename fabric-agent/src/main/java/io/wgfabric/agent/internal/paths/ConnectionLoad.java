@@ -27,8 +27,6 @@ final class ConnectionLoad {
     private static final int PEERS_PER_READ_COST = 20;
     /** The number of polls from which the share of seconds with traffic is estimated. */
     private static final int HISTORY_LENGTH = 8;
-    /** The number of connections that form a burst if they are set up at the same time. */
-    private static final int BURST_CONNECTIONS = 6;
 
     private final IntSupplier peerCount;
     private final Runnable onChange;
@@ -83,10 +81,6 @@ final class ConnectionLoad {
         if (monitoring != before) {
             onChange.run();
         }
-    }
-
-    boolean isInBurst() {
-        return connectingCount >= BURST_CONNECTIONS;
     }
 
     long checkIntervalMillis() {

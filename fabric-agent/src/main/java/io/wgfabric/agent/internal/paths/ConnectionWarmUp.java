@@ -10,6 +10,7 @@ import io.wgfabric.protocol.internal.crypto.PrivateKey;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.relay.CheckEnvelope;
 import io.wgfabric.protocol.internal.relay.StunMessage;
+import io.wgfabric.protocol.internal.udp.RoundTripEstimator;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
@@ -60,6 +61,7 @@ public final class ConnectionWarmUp {
     /** A network that returns each check to its sender, and in which no time passes. */
     private static final class Loopback implements PeerConnection.Environment {
         private final Queue<StunMessage> inFlight = new ArrayDeque<>();
+        private final RoundTripEstimator roundTrips = new RoundTripEstimator();
 
         @Override
         public void sendToPeer(NetworkPath path, ByteBuf packet) {
@@ -92,8 +94,8 @@ public final class ConnectionWarmUp {
         }
 
         @Override
-        public boolean isOverloaded() {
-            return false;
+        public RoundTripEstimator nodeRoundTrips() {
+            return roundTrips;
         }
 
         @Override

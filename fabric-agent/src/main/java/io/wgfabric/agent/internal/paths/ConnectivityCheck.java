@@ -23,7 +23,6 @@ import org.jspecify.annotations.Nullable;
  * @param acknowledged the last check that the sender of this message has accepted
  * @param purpose null in a response
  * @param initiation a WireGuard handshake initiation for the receiver, or null; see {@link HandshakeArbiter}
- * @param overloaded whether the sender is starved of CPU, and asks for fewer checks
  */
 record ConnectivityCheck(
         int type,
@@ -31,13 +30,9 @@ record ConnectivityCheck(
         Sequence sequence,
         Sequence acknowledged,
         @Nullable Purpose purpose,
-        @Nullable Bytes initiation,
-        boolean overloaded) {
+        @Nullable Bytes initiation) {
     /** A comprehension-optional attribute of this protocol. Its value is the ordinal of the purpose. */
     private static final int PURPOSE_ATTRIBUTE = 0xc0f0;
-
-    /** A comprehension-optional attribute without a value. */
-    private static final int OVERLOADED_ATTRIBUTE = 0xc0f1;
 
     // The value of each is a nonce and a number, both big-endian and 64 bits long.
     private static final int SEQUENCE_ATTRIBUTE = 0xc0f2;
@@ -77,11 +72,10 @@ record ConnectivityCheck(
         if (!message.isSignedWith(key)) {
             return Optional.empty();
         }
-        boolean overloaded = message.attribute(OVERLOADED_ATTRIBUTE).isPresent();
         Sequence acknowledged = readSequence(message, ACKNOWLEDGED_ATTRIBUTE);
         if (message.type() != StunMessage.REQUEST) {
             return Optional.of(new ConnectivityCheck(
-                    message.type(), message.transaction(), Sequence.NONE, acknowledged, null, null, overloaded));
+                    message.type(), message.transaction(), Sequence.NONE, acknowledged, null, null));
         }
         Purpose purpose = message.attribute(PURPOSE_ATTRIBUTE)
                 .filter(value -> value.length() == 1)
@@ -99,17 +93,16 @@ record ConnectivityCheck(
                 readSequence(message, SEQUENCE_ATTRIBUTE),
                 acknowledged,
                 purpose,
-                initiation,
-                overloaded));
+                initiation));
     }
 
     private static Sequence readSequence(StunMessage message, int attribute) {
         return message.attribute(attribute).flatMap(Sequence::decode).orElse(Sequence.NONE);
     }
 
-    ConnectivityCheck response(boolean accepted, Sequence lastReceived, boolean responderOverloaded) {
+    ConnectivityCheck response(boolean accepted, Sequence lastReceived) {
         int result = accepted ? StunMessage.SUCCESS : StunMessage.ERROR;
-        return new ConnectivityCheck(result, transaction, Sequence.NONE, lastReceived, null, null, responderOverloaded);
+        return new ConnectivityCheck(result, transaction, Sequence.NONE, lastReceived, null, null);
     }
 
     @SuppressWarnings("EnumOrdinal")
@@ -126,9 +119,6 @@ record ConnectivityCheck(
         }
         if (initiation != null) {
             message.add(StunMessage.DATA, initiation.toArray());
-        }
-        if (overloaded) {
-            message.add(OVERLOADED_ATTRIBUTE, new byte[0]);
         }
         return message.sign(key);
     }

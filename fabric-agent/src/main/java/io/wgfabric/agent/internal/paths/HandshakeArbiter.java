@@ -3,7 +3,7 @@ package io.wgfabric.agent.internal.paths;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import java.util.Objects;
-import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,10 +28,10 @@ final class HandshakeArbiter {
     private static final long DUPLICATE_MILLIS = 900;
 
     /**
-     * The additional time for a response while either end is starved of CPU. Giving up on a response that is only late lets the
+     * The most that long round trips add to the time for a response. Giving up on a response that is only late lets the
      * initiations cross.
      */
-    private static final long OVERLOAD_GRACE_MILLIS = 2_500;
+    private static final long MAX_GRACE_MILLIS = 2_500;
 
     /**
      * How long a series of unanswered initiations gets that additional time. After that, one WireGuard may be ignoring the
@@ -40,7 +40,7 @@ final class HandshakeArbiter {
     private static final long MAX_GRACE_SERIES_MILLIS = 4 * LIFETIME_MILLIS;
 
     private final boolean hasPriority;
-    private final BooleanSupplier isOverloaded;
+    private final LongSupplier timeoutMillis;
 
     private @Nullable Bytes own;
     private long startedAt = PathState.NEVER;
@@ -50,8 +50,9 @@ final class HandshakeArbiter {
     private @Nullable Bytes delivered;
     private long deliveredAt = PathState.NEVER;
 
-    HandshakeArbiter(NodeId self, NodeId peer, BooleanSupplier isOverloaded) {
-        this.isOverloaded = isOverloaded;
+    /** @param timeoutMillis supplies the timeout that recent round trips call for */
+    HandshakeArbiter(NodeId self, NodeId peer, LongSupplier timeoutMillis) {
+        this.timeoutMillis = timeoutMillis;
         hasPriority = self.compareTo(peer) < 0;
     }
 
@@ -96,7 +97,7 @@ final class HandshakeArbiter {
     }
 
     private long extend(long millis) {
-        boolean hasGrace = isOverloaded.getAsBoolean() && startedAt - seriesStartedAt < MAX_GRACE_SERIES_MILLIS;
-        return hasGrace ? millis + OVERLOAD_GRACE_MILLIS : millis;
+        boolean hasGrace = startedAt - seriesStartedAt < MAX_GRACE_SERIES_MILLIS;
+        return hasGrace ? millis + Math.min(timeoutMillis.getAsLong(), MAX_GRACE_MILLIS) : millis;
     }
 }

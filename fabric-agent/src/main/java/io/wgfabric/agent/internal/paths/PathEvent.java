@@ -19,10 +19,10 @@ sealed interface PathEvent {
 
     record CheckReceived(NetworkPath path, ConnectivityCheck.Purpose purpose) implements PathEvent {}
 
-    record CheckAnswered(NetworkPath path, long roundTripMillis) implements PathEvent {}
+    record CheckAnswered(NetworkPath path) implements PathEvent {}
 
     /** A path has answered that the {@link PathQualityMonitor} prefers to the selected one. */
-    record BetterPathAnswered(NetworkPath path, long roundTripMillis) implements PathEvent {}
+    record BetterPathAnswered(NetworkPath path) implements PathEvent {}
 
     /**
      * A busy node has sampled WireGuard's counters for the peer.

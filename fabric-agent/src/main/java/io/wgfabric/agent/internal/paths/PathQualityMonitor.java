@@ -83,13 +83,17 @@ final class PathQualityMonitor {
                 && (roundTrips.compete(path, roundTripMillis, selected) || (!isUsable(selected) && isUsable(path)));
     }
 
-    /** @param isOverdue whether the tunnel is in use, but lacks a session or has failed to renew it */
-    void recordHandshake(boolean isOverdue, boolean hasSession, long now) {
+    /**
+     * @param isOverdue whether the tunnel is in use, but lacks a session or has failed to renew it
+     * @param graceMillis the additional time that long round trips call for
+     */
+    void recordHandshake(boolean isOverdue, boolean hasSession, long graceMillis, long now) {
         if (!isOverdue || handshakeOverdueSince == PathState.NEVER) {
             handshakeOverdueSince = isOverdue ? now : PathState.NEVER;
         }
         isHandshakeStalled = isOverdue
-                && now - handshakeOverdueSince >= (hasSession ? RENEWAL_TIMEOUT_MILLIS : HANDSHAKE_TIMEOUT_MILLIS);
+                && now - handshakeOverdueSince
+                        >= graceMillis + (hasSession ? RENEWAL_TIMEOUT_MILLIS : HANDSHAKE_TIMEOUT_MILLIS);
     }
 
     /** Some firewalls drop only WireGuard's handshakes, which no check resembles. A relay hides them in its frames. */

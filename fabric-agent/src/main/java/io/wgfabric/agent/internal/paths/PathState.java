@@ -26,15 +26,13 @@ record PathState(
 
     static final int SUSPECT_AFTER = 3;
 
-    static final PathState IDLE =
-            new PathState(PathPhase.IDLE, null, NEVER, NEVER, NEVER, NEVER, new Checks(NEVER, 0, 0));
+    static final PathState IDLE = new PathState(PathPhase.IDLE, null, NEVER, NEVER, NEVER, NEVER, new Checks(NEVER, 0));
 
     /**
      * @param dueAt when the next check is due
      * @param unanswered the rounds of checks since the last response on the selected path
-     * @param roundTripMillis the latest round-trip time of the selected path
      */
-    record Checks(long dueAt, int unanswered, long roundTripMillis) {}
+    record Checks(long dueAt, int unanswered) {}
 
     boolean isConnected() {
         return phase == PathPhase.DIRECT || phase == PathPhase.RELAYED;
@@ -61,14 +59,7 @@ record PathState(
         return new PathState(phase, path, since, trafficAt, receivedAt, time, checks);
     }
 
-    PathState withChecks(long dueAt, int unanswered, long roundTripMillis) {
-        return new PathState(
-                phase,
-                path,
-                since,
-                trafficAt,
-                receivedAt,
-                discoveredAt,
-                new Checks(dueAt, unanswered, roundTripMillis));
+    PathState withChecks(long dueAt, int unanswered) {
+        return new PathState(phase, path, since, trafficAt, receivedAt, discoveredAt, new Checks(dueAt, unanswered));
     }
 }

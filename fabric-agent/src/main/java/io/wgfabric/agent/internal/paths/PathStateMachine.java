@@ -21,13 +21,11 @@ final class PathStateMachine {
     /** How long a connection stays up without traffic. Exceeds the 10 s after which WireGuard acknowledges data. */
     static final long IDLE_AFTER_MILLIS = 14_000;
 
-    // Timeouts are fractions of the check interval, which is longer on a node with many connections or little CPU.
-
-    /** The fraction after which a connecting node tries the relays too. It doubles with each round of checks. */
+    /** The fraction of the check interval after which a connecting node tries the relays too. It doubles with each round. */
     private static final int FIRST_RETRY_DIVISOR = 20;
 
-    /** The fraction that a selected path has to answer a check, unless its round-trip time calls for more. */
-    private static final int TIMEOUT_DIVISOR = 4;
+    /** The shortest time that a selected path has to answer a check. */
+    static final long MIN_TIMEOUT_MILLIS = 250;
 
     /** The longest timeout, unless half of the check interval is longer. */
     private static final long MAX_RETRY_MILLIS = 2_000;
@@ -83,15 +81,20 @@ final class PathStateMachine {
 
     private final long now;
     private final long intervalMillis;
+    private final long timeoutMillis;
 
-    private PathStateMachine(long now, long intervalMillis) {
+    private PathStateMachine(long now, long intervalMillis, long timeoutMillis) {
         this.now = now;
         this.intervalMillis = intervalMillis;
+        this.timeoutMillis = timeoutMillis;
     }
 
-    /** @param intervalMillis the interval between the checks of a working path */
-    static Transition next(PathState state, PathEvent event, long now, long intervalMillis) {
-        return new PathStateMachine(now, intervalMillis).next(state, event);
+    /**
+     * @param intervalMillis the interval between the checks of a working path
+     * @param timeoutMillis the timeout that the measured round trips call for, or 0 if there are none
+     */
+    static Transition next(PathState state, PathEvent event, long now, long intervalMillis, long timeoutMillis) {
+        return new PathStateMachine(now, intervalMillis, timeoutMillis).next(state, event);
     }
 
     private Transition next(PathState state, PathEvent event) {
@@ -119,7 +122,7 @@ final class PathStateMachine {
             return idle ? new Transition(state) : onAnswer(state, answer);
         }
         if (event instanceof PathEvent.BetterPathAnswered answer) {
-            return switchTo(state, answer.path(), answer.roundTripMillis());
+            return switchTo(state, answer.path());
         }
 
         if (event instanceof PathEvent.TrafficSampled sample) {
@@ -132,7 +135,7 @@ final class PathStateMachine {
         PathState connecting = state.enter(PathPhase.CONNECTING, null, now)
                 .withTrafficAt(now)
                 .withDiscoveredAt(now)
-                .withChecks(now + intervalMillis / FIRST_RETRY_DIVISOR, 1, 0);
+                .withChecks(now + intervalMillis / FIRST_RETRY_DIVISOR, 1);
         return new Transition(connecting, Action.DISCOVER_DIRECT, Action.CHECK_SENDER);
     }
 
@@ -147,8 +150,7 @@ final class PathStateMachine {
     /** Starts the next round of checks. The more rounds are unanswered, the more paths it tries. */
     private Transition retry(PathState state) {
         int unanswered = state.checks().unanswered();
-        PathState next = state.withChecks(
-                now + timeout(state), unanswered + 1, state.checks().roundTripMillis());
+        PathState next = state.withChecks(now + timeout(state), unanswered + 1);
         boolean receives = state.phase() == PathPhase.DIRECT && now - state.receivedAt() < RECEIVE_PROOF_MILLIS;
         if (unanswered >= UNREACHABLE_AFTER && !receives && state.phase() != PathPhase.UNREACHABLE) {
             next = next.enter(PathPhase.UNREACHABLE, state.phase() == PathPhase.DIRECT ? state.path() : null, now);
@@ -169,9 +171,8 @@ final class PathStateMachine {
     private long timeout(PathState state) {
         int unanswered = Math.min(state.checks().unanswered(), UNREACHABLE_AFTER);
         long timeout = state.isConnected()
-                ? Math.max(intervalMillis / TIMEOUT_DIVISOR, 2 * state.checks().roundTripMillis())
-                        << Math.max(0, unanswered - PathState.SUSPECT_AFTER)
-                : (intervalMillis / FIRST_RETRY_DIVISOR) << unanswered;
+                ? Math.max(MIN_TIMEOUT_MILLIS, timeoutMillis) << Math.max(0, unanswered - PathState.SUSPECT_AFTER)
+                : Math.max((intervalMillis / FIRST_RETRY_DIVISOR) << unanswered, timeoutMillis);
         return Math.min(timeout, Math.max(MAX_RETRY_MILLIS, intervalMillis / 2));
     }
 
@@ -183,15 +184,15 @@ final class PathStateMachine {
 
     private Transition onAnswer(PathState state, PathEvent.CheckAnswered answer) {
         if (state.isConnected() && answer.path().equals(state.path())) {
-            return new Transition(state.withChecks(now + intervalMillis, 0, answer.roundTripMillis()));
+            return new Transition(state.withChecks(now + intervalMillis, 0));
         }
         boolean direct = answer.path() instanceof NetworkPath.Direct;
         boolean better = !state.isConnected() || state.isSuspect() || (direct && state.phase() == PathPhase.RELAYED);
-        return better ? switchTo(state, answer.path(), answer.roundTripMillis()) : new Transition(state);
+        return better ? switchTo(state, answer.path()) : new Transition(state);
     }
 
-    private Transition switchTo(PathState state, NetworkPath path, long roundTripMillis) {
-        Transition result = new Transition(select(state, path).withChecks(now + intervalMillis, 0, roundTripMillis));
+    private Transition switchTo(PathState state, NetworkPath path) {
+        Transition result = new Transition(select(state, path).withChecks(now + intervalMillis, 0));
         boolean leavesDirect = path instanceof NetworkPath.Relayed && state.path() instanceof NetworkPath.Direct;
         return leavesDirect ? result.and(Action.ANNOUNCE_FAILOVER) : result;
     }
@@ -200,13 +201,12 @@ final class PathStateMachine {
         NetworkPath path = check.path();
         if (check.purpose() == Purpose.FAILOVER && path instanceof NetworkPath.Relayed) {
             PathState relayed = select(state, path).withTrafficAt(now).withDiscoveredAt(now);
-            return new Transition(relayed.withChecks(now + intervalMillis, 0, 0));
+            return new Transition(relayed.withChecks(now + intervalMillis, 0));
         }
         boolean confirms = check.purpose() == Purpose.ROUTINE && state.isConnected() && path.equals(state.path());
         if (confirms && state.checks().unanswered() == 0) {
             // The peer monitors this path and reports a failure, so one end's checks suffice.
-            return new Transition(state.withChecks(
-                    now + intervalMillis * 5 / 4, 0, state.checks().roundTripMillis()));
+            return new Transition(state.withChecks(now + intervalMillis * 5 / 4, 0));
         }
         Transition result = new Transition(state);
         if (check.purpose() == Purpose.DISCOVERY && now - state.discoveredAt() >= MIN_HOLE_PUNCH_INTERVAL_MILLIS) {
@@ -250,7 +250,7 @@ final class PathStateMachine {
                 || (next.phase() == PathPhase.DIRECT
                         && !roamed.equals(next.path())
                         && now - next.since() >= SETTLE_MILLIS);
-        return follow ? retry(select(next, roamed).withChecks(now, 0, 0)) : new Transition(next);
+        return follow ? retry(select(next, roamed).withChecks(now, 0)) : new Transition(next);
     }
 
     private PathState select(PathState state, NetworkPath path) {

@@ -14,6 +14,7 @@ import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.protocol.internal.crypto.PrivateKey;
 import io.wgfabric.protocol.internal.relay.CheckEnvelope;
 import io.wgfabric.protocol.internal.relay.StunMessage;
+import io.wgfabric.protocol.internal.udp.RoundTripEstimator;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -37,9 +38,6 @@ final class PeerConnection {
     /** The checks also keep NAT mappings open, so the interval must stay well below their timeout. */
     static final long MAX_CHECK_INTERVAL_MILLIS = 10_000;
 
-    /** How long a peer counts as overloaded after it has said so. Busy nodes exchange no check that would retract it. */
-    private static final long OVERLOAD_REPORT_MILLIS = 2 * MAX_CHECK_INTERVAL_MILLIS;
-
     /** How long a connecting node delays its checks of the relays after a direct message from the peer. */
     private static final long DIRECT_GRACE_MILLIS = 500;
 
@@ -58,8 +56,8 @@ final class PeerConnection {
         /** Returns whether {@link #onTrafficSample} is called every second. */
         boolean samplesTraffic();
 
-        /** Returns whether this node is starved of CPU. */
-        boolean isOverloaded();
+        /** Returns the estimate that all connections of this node share. */
+        RoundTripEstimator nodeRoundTrips();
 
         /** Returns the relays with which this node is registered. */
         List<NodeId> relays();
@@ -136,28 +134,24 @@ final class PeerConnection {
     /** The endpoint from which the peer last sent directly. Behind some NATs, it is not among its candidates. */
     private @Nullable Endpoint learned;
 
-    private boolean hasSentBurst;
-    private long peerOverloadedAt = PathState.NEVER;
+    /** The round trips of the selected path. */
+    private RoundTripEstimator roundTrips = new RoundTripEstimator();
+
     /** When the peer last started a handshake, or rejected a stale check, on a direct path. */
     private long directMessageAt = PathState.NEVER;
 
-    private int relayTurn;
     private @Nullable Bytes initiationSentUnverified;
-
-    /** Whether a check of unanswered traffic is outstanding. It is not slowed down by other connections. */
-    private boolean isUrgent;
 
     private long timerDueAt = Long.MAX_VALUE;
 
     /** @param holdBudget one permit for each packet that all connections together may hold */
     PeerConnection(NodeId self, NodeId peer, Config config, Environment environment, Semaphore holdBudget) {
-
         this.self = self;
         this.peer = peer;
         this.config = config;
         this.environment = environment;
         held = new HeldPackets(holdBudget, environment::sendToPeer);
-        handshakes = new HandshakeArbiter(self, peer, this::isOverloaded);
+        handshakes = new HandshakeArbiter(self, peer, this::nodeTimeoutMillis);
     }
 
     PathState state() {
@@ -210,8 +204,9 @@ final class PeerConnection {
         // checks.
         boolean triesHandshake = entry != null && entry.needsHandshake(time) && entry.sentBytes() > 0;
         quality.recordHandshake(
-                triesHandshake && state.isConnected() && !state.isSuspect() && !isOverloaded(),
+                triesHandshake && state.isConnected() && !state.isSuspect(),
                 entry != null && entry.isLive(time),
+                nodeTimeoutMillis(),
                 environment.nowMillis());
         if (state.path() != null && !quality.isUsable(state.path())) {
             relayedPaths().forEach(this::measure);
@@ -230,11 +225,8 @@ final class PeerConnection {
             return counters != null && meter.sampleIdle(counters);
         }
         PathEvent.TrafficSampled sample = meter.sample(counters);
-        // After a slow handshake, WireGuard sends its whole queue, which says little about the size of the packets.
-        quality.recordSent(hasSentBurst || !isOverloaded() ? sample.sentBytes() : 0, environment.nowMillis());
-        hasSentBurst |= state.isConnected() && sample.sentBytes() > PathMtuProber.FLOOR;
+        quality.recordSent(sample.sentBytes(), environment.nowMillis());
         boolean isInDoubt = sample.becameOneWay() && state.phase() == PathPhase.DIRECT;
-        isUrgent |= isInDoubt;
         handle(sample);
         return isInDoubt;
     }
@@ -258,11 +250,11 @@ final class PeerConnection {
     /** Sends the MTU probes and the checks of other paths that are due. */
     private void examine(NetworkPath selected, long now) {
         if (now >= quality.probeDueAt(environment.samplesTraffic())) {
-            long timeout = checkIntervalMillis() / 5 + state.checks().roundTripMillis();
+            long timeout = Math.max(PathStateMachine.MIN_TIMEOUT_MILLIS, timeoutMillis());
             updateMtu(prober -> prober.nextRound(environment.interfaceMtu(), timeout, now)
                     .forEach(size -> sendCheck(selected, Purpose.TRIGGERED, size, /* mayRepeat= */ true)));
         }
-        if (mayHaveOtherPaths() && quality.tryStartComparison(now) && !isOverloaded()) {
+        if (mayHaveOtherPaths() && quality.tryStartComparison(now)) {
             Set<NetworkPath> paths = new LinkedHashSet<>(List.of(selected));
             paths.addAll(selected instanceof NetworkPath.Direct ? directPaths() : relayedPaths());
             if (paths.size() > 1) {
@@ -308,12 +300,11 @@ final class PeerConnection {
     private long checkDueAt() {
         PathState.Checks checks = state.checks();
         if (state.phase() == PathPhase.CONNECTING) {
-            // Only the early rounds wait, unless CPU is short. If a relay must ask the peer to open its NAT, that comes
-            // first.
+            // Only the early rounds wait. If a relay must ask the peer to open its NAT, that comes first.
             int round = checks.unanswered();
-            boolean waits = round == 1 ? config.fallback() != null : round == 2 || isOverloaded();
+            boolean waits = round == 1 ? config.fallback() != null : round == 2;
             return Math.max(checks.dueAt(), round == 1 ? directMessageAt + DIRECT_GRACE_MILLIS : PathState.NEVER)
-                    + (waits ? environment.backlogMillis() : 0);
+                    + (waits ? Math.max(environment.backlogMillis(), timeoutMillis()) : 0);
         }
         boolean isProven = state.phase() == PathPhase.DIRECT && checks.unanswered() == 0 && !meter.sendsOneWay();
         return isProven && environment.samplesTraffic() ? Long.MAX_VALUE : checks.dueAt();
@@ -372,15 +363,11 @@ final class PeerConnection {
             return;
         }
         boolean isFresh = replayGuard.accept(check.sequence(), now);
-        responder.send(
-                check.response(isFresh, replayGuard.lastReceived(), environment.isOverloaded())
-                        .encode(self, peer, key),
-                isFresh);
+        responder.send(check.response(isFresh, replayGuard.lastReceived()).encode(self, peer, key), isFresh);
         if (!isFresh) {
             return;
         }
         replayGuard.continueAfter(check.acknowledged());
-        peerOverloadedAt = check.overloaded() ? now : PathState.NEVER;
         sender = path;
         if (path instanceof NetworkPath.Direct direct) {
             learned = direct.endpoint();
@@ -415,30 +402,33 @@ final class PeerConnection {
                     new PendingCheck(
                             request.path(), request.sentAt(), request.initiation(), null, request.probedMtu()));
             replayGuard.continueAfter(response.acknowledged());
+            environment.nodeRoundTrips().record(now - request.sentAt(), now);
             directMessageAt = path instanceof NetworkPath.Direct ? now : directMessageAt;
 
             sendCheck(request.path(), repeatAs, request.probedMtu(), /* mayRepeat= */ false);
         } else if (response.type() == StunMessage.SUCCESS && request.path().equals(path)) {
             pendingChecks.remove(response.transaction());
-            peerOverloadedAt = response.overloaded() ? now : PathState.NEVER;
             if (request.initiation() != null) {
                 handshakes.acknowledge(request.initiation(), now);
             }
             if (request.probedMtu() > 0 && path.equals(state.path())) {
                 updateMtu(prober -> prober.onAnswer(request.probedMtu(), now));
             }
-            onAnswer(path, now - request.sentAt());
+            onAnswer(path, now - request.sentAt(), now);
         }
     }
 
-    private void onAnswer(NetworkPath path, long roundTripMillis) {
-        isUrgent = false;
+    private void onAnswer(NetworkPath path, long roundTripMillis, long now) {
+        environment.nodeRoundTrips().record(roundTripMillis, now);
         boolean works = state.isConnected() && !state.isSuspect();
         boolean isBetter = quality.recordAnswer(path, roundTripMillis);
         if (works && isBetter) {
-            handle(new PathEvent.BetterPathAnswered(path, roundTripMillis));
+            handle(new PathEvent.BetterPathAnswered(path));
         } else if (!works || path.equals(state.path()) || quality.isUsable(path)) {
-            handle(new PathEvent.CheckAnswered(path, roundTripMillis));
+            handle(new PathEvent.CheckAnswered(path));
+        }
+        if (path.equals(state.path())) {
+            roundTrips.record(roundTripMillis, now);
         }
     }
 
@@ -453,7 +443,8 @@ final class PeerConnection {
         long now = environment.nowMillis();
         PathState before = state;
 
-        PathStateMachine.Transition transition = PathStateMachine.next(before, event, now, checkIntervalMillis());
+        PathStateMachine.Transition transition =
+                PathStateMachine.next(before, event, now, environment.checkIntervalMillis(), timeoutMillis());
         state = transition.state();
         if (!transition.actions().isEmpty()) {
             perform(transition.actions());
@@ -464,9 +455,8 @@ final class PeerConnection {
         if (state.phase() == PathPhase.IDLE) {
             pendingChecks.clear();
             quality.resetRoundTrips();
-
-            peerOverloadedAt = PathState.NEVER;
         } else if (state.isConnected() && !(before.isConnected() && Objects.equals(before.path(), state.path()))) {
+            roundTrips = new RoundTripEstimator();
             quality.onSelected(Objects.requireNonNull(state.path()), now);
         }
         if (event instanceof PathEvent.NetworkChanged) {
@@ -476,11 +466,16 @@ final class PeerConnection {
         environment.onTransition(before, state, event);
     }
 
-    private long checkIntervalMillis() {
-        if (isOverloaded()) {
-            return MAX_CHECK_INTERVAL_MILLIS;
-        }
-        return isUrgent ? MIN_CHECK_INTERVAL_MILLIS : environment.checkIntervalMillis();
+    /** Returns when a response is overdue. Without a recent measurement of its own, a connection uses the node's. */
+    private long timeoutMillis() {
+        return roundTrips.timeoutMillis(environment.nowMillis()).orElseGet(this::nodeTimeoutMillis);
+    }
+
+    private long nodeTimeoutMillis() {
+        return environment
+                .nodeRoundTrips()
+                .timeoutMillis(environment.nowMillis())
+                .orElse(0);
     }
 
     /** Performs the actions, with at most one check per path. */
@@ -510,10 +505,12 @@ final class PeerConnection {
      * the peer's own check opened that firewall.
      */
     private boolean awaitsResponse(NetworkPath path) {
+        long overdueBefore = environment.nowMillis() - timeoutMillis();
         return state.phase() == PathPhase.CONNECTING
                 && pendingChecks.values().stream()
                         .anyMatch(check -> check.path().equals(path)
-                                && (check.repeatAs() == null || (isOverloaded() && config.fallback() != null)));
+                                && (check.repeatAs() == null
+                                        || (check.sentAt() > overdueBefore && config.fallback() != null)));
     }
 
     /** Opens this node's NAT for the peer, and shows it this node's current address. It does not wake either end. */
@@ -521,18 +518,10 @@ final class PeerConnection {
         perform(Set.of(PathStateMachine.Action.PUNCH_HOLES));
     }
 
-    /** Late responses from an overloaded node do not mean a broken path, and more checks would delay them further. */
-    private boolean isOverloaded() {
-        return environment.nowMillis() - peerOverloadedAt < OVERLOAD_REPORT_MILLIS || environment.isOverloaded();
-    }
-
     private List<NetworkPath> relayedPaths() {
-        List<NetworkPath> relays = environment.relays().stream()
+        return environment.relays().stream()
                 .<NetworkPath>map(NetworkPath.Relayed::new)
                 .toList();
-        return isOverloaded() && !relays.isEmpty()
-                ? List.of(relays.get(Math.floorMod(relayTurn++, relays.size())))
-                : relays;
     }
 
     private List<NetworkPath> directPaths() {
@@ -553,8 +542,7 @@ final class PeerConnection {
                 replayGuard.nextToSend(),
                 replayGuard.lastReceived(),
                 purpose,
-                probedMtu > 0 ? null : handshakes.outgoing(now),
-                environment.isOverloaded());
+                probedMtu > 0 ? null : handshakes.outgoing(now));
         if (pendingChecks.size() == MAX_PENDING_CHECKS) {
             pendingChecks.remove(pendingChecks.keySet().iterator().next());
         }

@@ -22,7 +22,7 @@ import io.wgfabric.protocol.internal.relay.CheckEnvelope;
 import io.wgfabric.protocol.internal.relay.RelayFrame;
 import io.wgfabric.protocol.internal.relay.RelayKeepalive;
 import io.wgfabric.protocol.internal.relay.StunMessage;
-import io.wgfabric.protocol.internal.system.SchedulingDelay;
+import io.wgfabric.protocol.internal.udp.RoundTripEstimator;
 import io.wgfabric.protocol.internal.udp.UdpEventLoop;
 import io.wgfabric.protocol.internal.udp.UdpSocket;
 import java.io.IOException;
@@ -65,9 +65,6 @@ public final class PeerConnectionManager implements AutoCloseable {
     private static final Prefix PROXY_ADDRESSES = Prefix.parse("127.64.0.0/10");
 
     private static final Address LOOPBACK = Address.parse("127.0.0.1");
-
-    /** How often a node that sets up many connections checks whether it is starved of CPU. */
-    private static final long LOAD_SAMPLE_MILLIS = 250;
 
     /** The unanswered rounds of checks that raise doubts about the relays too. */
     private static final int VERIFY_RELAYS_AFTER = 4;
@@ -132,6 +129,7 @@ public final class PeerConnectionManager implements AutoCloseable {
     private final Map<InterfaceSlot, Slot> slots = new EnumMap<>(InterfaceSlot.class);
     private final ConnectionLoad load =
             new ConnectionLoad(() -> slot(InterfaceSlot.MAIN).peers().size(), this::onMonitoringChange);
+    private final RoundTripEstimator roundTrips = new RoundTripEstimator();
     private final RelayClient relays;
     private final UdpEventLoop.Timer announcements;
     private final Semaphore holdBudget = new Semaphore(MAX_HELD_PACKETS);
@@ -148,7 +146,6 @@ public final class PeerConnectionManager implements AutoCloseable {
     private List<RelayAddress> desiredRelays = List.of();
     private int proxyPort;
     private int interfaceMtu = Netmap.DEFAULT_MTU;
-    private long loadSampledAt = PathState.NEVER;
     private boolean isBehindNat;
 
     /** The time from which having no relay is a failure, rather than a part of starting. */
@@ -196,7 +193,8 @@ public final class PeerConnectionManager implements AutoCloseable {
                     id,
                     new Slot(id, wireGuard, new SharedPort(loop, socket, receiver), new HashMap<>(), new HashMap<>()));
         }
-        relays = new RelayClient(self, loop, slot(InterfaceSlot.MAIN).port().wildcard(), client, new RelayListener());
+        relays = new RelayClient(
+                self, loop, slot(InterfaceSlot.MAIN).port().wildcard(), client, roundTrips, new RelayListener());
         announcements = loop.newTimer(this::announceWithoutRelays);
         announcements.schedule(FIRST_ANNOUNCEMENT_MILLIS);
     }
@@ -280,24 +278,13 @@ public final class PeerConnectionManager implements AutoCloseable {
         listener.onMonitoringChange();
     }
 
-    private void recordPhaseChange(PathPhase before, PathPhase after) {
-        load.recordPhaseChange(before, after);
-        if (load.isInBurst() && UdpEventLoop.nowMillis() - loadSampledAt >= LOAD_SAMPLE_MILLIS) {
-            loadSampledAt = UdpEventLoop.nowMillis();
-            SchedulingDelay.PROCESS.sampleThread();
-        }
-    }
-
     /**
      * Takes note of a poll of the main interface.
      *
      * @param sample the counters of the peers, where they may have changed; null if the node was not busy
      */
     void onPoll(boolean hasTraffic, @Nullable Map<PublicKey, PeerTraffic> sample) {
-        long submittedAt = UdpEventLoop.nowMillis();
         loop.execute(() -> {
-            // Without checks, few timers fire that would show the end of a CPU shortage.
-            SchedulingDelay.PROCESS.record(UdpEventLoop.nowMillis() - submittedAt);
             load.recordPoll(hasTraffic);
             if (sample != null) {
                 distribute(sample);
@@ -612,7 +599,7 @@ public final class PeerConnectionManager implements AutoCloseable {
 
         @Override
         public long backlogMillis() {
-            return SchedulingDelay.PROCESS.extend(load.backlogMillis());
+            return load.backlogMillis();
         }
 
         @Override
@@ -621,8 +608,8 @@ public final class PeerConnectionManager implements AutoCloseable {
         }
 
         @Override
-        public boolean isOverloaded() {
-            return SchedulingDelay.PROCESS.isStarved();
+        public RoundTripEstimator nodeRoundTrips() {
+            return roundTrips;
         }
 
         @Override
@@ -682,7 +669,7 @@ public final class PeerConnectionManager implements AutoCloseable {
 
             boolean moved = before.phase() != after.phase() || !Objects.equals(before.path(), after.path());
             if (moved) {
-                recordPhaseChange(before.phase(), after.phase());
+                load.recordPhaseChange(before.phase(), after.phase());
                 LOGGER.log(
                         Level.DEBUG,
                         "Connection to {0} ({1}) is {2}: {3}",
@@ -695,7 +682,7 @@ public final class PeerConnectionManager implements AutoCloseable {
                     && after.checks().unanswered() >= VERIFY_RELAYS_AFTER
                     && after.phase() != PathPhase.UNREACHABLE) {
                 relays.verify();
-            } else if (after.phase() == PathPhase.RELAYED && !isOverloaded()) {
+            } else if (after.phase() == PathPhase.RELAYED) {
                 relays.verifySilent();
             }
             if (event instanceof PathEvent.BetterPathAnswered
@@ -747,7 +734,7 @@ public final class PeerConnectionManager implements AutoCloseable {
         void close() {
             drained.values().removeIf(this::equals);
             slot.peers().remove(bits);
-            recordPhaseChange(connection.state().phase(), PathPhase.IDLE);
+            load.recordPhaseChange(connection.state().phase(), PathPhase.IDLE);
             connection.discardHeld();
             timer.cancel();
             proxy.close();

@@ -46,7 +46,6 @@ import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.node.WireGuardKeys;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
-import io.wgfabric.protocol.internal.system.SchedulingDelay;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -339,8 +338,7 @@ public final class ReconcileLoop {
     private ChangedPeerTracker.Activity activity() {
         boolean hasFailed =
                 partialFailure() != null || !paths.portSharingError().isEmpty();
-        // A starved node does not send its tunnel reports early, so it need not update them early.
-        if (hasFailed || (hasUnreportedPaths && !SchedulingDelay.PROCESS.isStarved())) {
+        if (hasFailed || hasUnreportedPaths) {
             return ChangedPeerTracker.Activity.OUT_OF_DATE;
         }
         if (paths.isBusy()) {

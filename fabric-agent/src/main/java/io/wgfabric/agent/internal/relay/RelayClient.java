@@ -8,6 +8,7 @@ import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.relay.RelayFrame;
 import io.wgfabric.protocol.internal.relay.RelayKeepalive;
 import io.wgfabric.protocol.internal.relay.StunMessage;
+import io.wgfabric.protocol.internal.udp.RoundTripEstimator;
 import io.wgfabric.protocol.internal.udp.UdpEventLoop;
 import io.wgfabric.protocol.internal.udp.UdpSocket;
 import io.wgfabric.protocol.internal.wire.RelayKeyResponse;
@@ -45,6 +46,7 @@ public final class RelayClient {
     private final UdpEventLoop loop;
     private final UdpSocket socket;
     private final ControlPlaneClient client;
+    private final RoundTripEstimator roundTrips;
     private final Listener listener;
     private final UdpEventLoop.Timer keyRetry;
     private final UdpEventLoop.Timer refreshTimer;
@@ -56,12 +58,22 @@ public final class RelayClient {
     private long keyFetchedAt;
     private long intervals;
 
-    /** @param socket the socket that shares the main WireGuard port */
-    public RelayClient(NodeId self, UdpEventLoop loop, UdpSocket socket, ControlPlaneClient client, Listener listener) {
+    /**
+     * @param socket the socket that shares the main WireGuard port
+     * @param roundTrips the round trips to this node's peers. If they are long, a late response is no reason to move to TLS
+     */
+    public RelayClient(
+            NodeId self,
+            UdpEventLoop loop,
+            UdpSocket socket,
+            ControlPlaneClient client,
+            RoundTripEstimator roundTrips,
+            Listener listener) {
         this.self = self;
         this.loop = loop;
         this.socket = socket;
         this.client = client;
+        this.roundTrips = roundTrips;
         this.listener = listener;
         keyRetry = loop.newTimer(this::fetchKey);
         refreshTimer = loop.newTimer(this::refreshInTurn);
@@ -221,6 +233,11 @@ public final class RelayClient {
         @Override
         public boolean udpWorkedSince(long millis) {
             return sessions.values().stream().anyMatch(session -> session.udpReceivedAt() >= millis);
+        }
+
+        @Override
+        public long timeoutMillis() {
+            return roundTrips.timeoutMillis(UdpEventLoop.nowMillis()).orElse(0);
         }
 
         @Override

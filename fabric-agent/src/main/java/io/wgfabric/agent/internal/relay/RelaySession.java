@@ -10,7 +10,6 @@ import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.relay.RelayFrame;
 import io.wgfabric.protocol.internal.relay.RelayKeepalive;
 import io.wgfabric.protocol.internal.relay.StunMessage;
-import io.wgfabric.protocol.internal.system.SchedulingDelay;
 import io.wgfabric.protocol.internal.udp.UdpEventLoop;
 import io.wgfabric.protocol.internal.udp.UdpSocket;
 import java.net.InetSocketAddress;
@@ -23,8 +22,10 @@ import org.jspecify.annotations.Nullable;
  * unanswered, the session moves to an {@link HttpRelayStream} until a later refresh succeeds. Confined to the event loop.
  */
 final class RelaySession {
-    /** The timeout of the first request. It doubles with each of the {@link #UDP_ATTEMPTS}. */
-    private static final long FIRST_TIMEOUT_MILLIS = 200;
+    /** The bounds of the first request's timeout. It doubles with each of the {@link #UDP_ATTEMPTS}. */
+    private static final long MIN_TIMEOUT_MILLIS = 200;
+
+    private static final long MAX_TIMEOUT_MILLIS = 1_000;
 
     private static final int UDP_ATTEMPTS = 3;
 
@@ -51,6 +52,9 @@ final class RelaySession {
 
         /** Returns whether any relay has sent something over UDP since the given time. */
         boolean udpWorkedSince(long millis);
+
+        /** Returns the timeout that this node's recent round trips call for, or 0 if there were none. */
+        long timeoutMillis();
 
         void onFrame(ByteBuf frame);
 
@@ -203,8 +207,8 @@ final class RelaySession {
 
     private void sendRequest() {
         if (transmit()) {
-            timer.schedule(
-                    SchedulingDelay.PROCESS.extend(FIRST_TIMEOUT_MILLIS) << Math.min(attempts, UDP_ATTEMPTS - 1));
+            long timeout = Math.min(Math.max(listener.timeoutMillis(), MIN_TIMEOUT_MILLIS), MAX_TIMEOUT_MILLIS);
+            timer.schedule(timeout << Math.min(attempts, UDP_ATTEMPTS - 1));
             attempts++;
         }
     }

@@ -40,19 +40,10 @@ final class ChecksFuzzTest extends FuzzTestBase {
         Bytes initiation = Bytes.of(Arrays.copyOf(new byte[] {1, 0, 0, 0, 1}, 148));
         long nonce = ByteBuffer.wrap(bytes(NONCE)).getLong();
         var first = new ConnectivityCheck(
-                StunMessage.REQUEST,
-                transaction,
-                new Sequence(nonce, 2),
-                Sequence.NONE,
-                Purpose.DISCOVERY,
-                initiation,
-                false);
+                StunMessage.REQUEST, transaction, new Sequence(nonce, 2), Sequence.NONE, Purpose.DISCOVERY, initiation);
         var late = new ConnectivityCheck(
-                StunMessage.REQUEST, transaction, new Sequence(nonce, 1), Sequence.NONE, Purpose.FAILOVER, null, true);
-        return Stream.of(
-                        late,
-                        first.response(true, Sequence.NONE, false),
-                        first.response(false, new Sequence(1, 1), true))
+                StunMessage.REQUEST, transaction, new Sequence(nonce, 1), Sequence.NONE, Purpose.FAILOVER, null);
+        return Stream.of(late, first.response(true, Sequence.NONE), first.response(false, new Sequence(1, 1)))
                 .map(second -> "\0" + encode(first) + SEPARATOR + "\1" + encode(second))
                 .toList();
     }

@@ -383,8 +383,7 @@ final class PathSelectorTest implements PeerConnectionManager.Listener {
                 ReplayGuard.Sequence.NONE,
                 ReplayGuard.Sequence.NONE,
                 purpose,
-                null,
-                false);
+                null);
         return StunMessage.parse(check.encode(NodeId.of(4), NodeId.of(3), key)).orElseThrow();
     }
 }

@@ -16,6 +16,8 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Endpoint;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests single transitions. {@link PeerConnectionSimulationTest} runs two machines against each other. */
 class PathStateMachineTest {
@@ -26,9 +28,10 @@ class PathStateMachineTest {
 
     private PathState state = PathState.IDLE;
     private long now;
+    private long timeoutMillis;
 
     private Set<Action> apply(PathEvent event) {
-        PathStateMachine.Transition transition = PathStateMachine.next(state, event, now, INTERVAL);
+        PathStateMachine.Transition transition = PathStateMachine.next(state, event, now, INTERVAL, timeoutMillis);
         state = transition.state();
         return transition.actions();
     }
@@ -39,7 +42,7 @@ class PathStateMachineTest {
     }
 
     private Set<Action> answer(NetworkPath path) {
-        return apply(new PathEvent.CheckAnswered(path, 10));
+        return apply(new PathEvent.CheckAnswered(path));
     }
 
     private void connect(NetworkPath path) {
@@ -89,6 +92,15 @@ class PathStateMachineTest {
         assertEquals(Set.of(ANNOUNCE_FAILOVER), answer(RELAY));
         assertEquals(RELAY, state.path());
         assertEquals(1_500, now);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0,250", "100,250", "900,900", "5000,2000"})
+    void timeoutFollowsTheRoundTripWithinBounds(long measuredMillis, long expectedMillis) {
+        timeoutMillis = measuredMillis;
+        connect(DIRECT);
+        nextRound();
+        assertEquals(expectedMillis, state.checks().dueAt() - now);
     }
 
     @Test

@@ -73,11 +73,11 @@ class PeerConnectionSimulationTest {
 
     /** A collision would delay both packets until WireGuard repeats its initiation after 5 s. */
     @Test
-    void simultaneousFirstPacketsDoNotCollideOnStarvedHosts() {
+    void simultaneousFirstPacketsDoNotCollideOnSaturatedHosts() {
         for (int seed = 0; seed < SEEDS; seed++) {
             SimulatedTunnel tunnel = tunnel(Network.OPEN, seed);
-            tunnel.a.overloaded = true;
-            tunnel.b.overloaded = true;
+            tunnel.a.roundTrips.record(1_500, tunnel.now());
+            tunnel.b.roundTrips.record(1_500, tunnel.now());
             tunnel.maxReadDelay = 1_500;
             tunnel.a.send();
             tunnel.b.send();
@@ -90,8 +90,8 @@ class PeerConnectionSimulationTest {
 
     /** WireGuard ignores the initiations of a peer whose clock was set back, so only the other end's can succeed. */
     @Test
-    void starvedEndStopsWithholdingInitiationsIfItsOwnStayUnanswered() {
-        var arbiter = new HandshakeArbiter(NodeId.of(1), NodeId.of(2), () -> true);
+    void slowEndStopsWithholdingInitiationsIfItsOwnStayUnanswered() {
+        var arbiter = new HandshakeArbiter(NodeId.of(1), NodeId.of(2), () -> 3_000);
         List<Boolean> delivered = new ArrayList<>();
         for (long now = 0; now <= 20_000; now += 5_000) {
             Bytes own = StunMessage.newTransaction();
@@ -181,24 +181,39 @@ class PeerConnectionSimulationTest {
         }
     }
 
-    @ParameterizedTest
-    @EnumSource
-    void bothEndsCheckRarelyWhileOneIsOverloaded(Network network) {
-        int normal = packetsAfterConnecting(network, false);
-        int overloaded = packetsAfterConnecting(network, true);
-
-        assertTrue(overloaded < normal / 2, overloaded + " packets against " + normal);
+    /** Each retry would add to the load that delays the responses. */
+    @Test
+    void slowResponsesCauseNoRetriesOnceTheNodeHasMeasuredThem() {
+        assertEquals(packetsToConnect(10), packetsToConnect(700));
     }
 
-    private static int packetsAfterConnecting(Network network, boolean overloaded) {
-        SimulatedTunnel tunnel = tunnel(network, 1);
-        tunnel.a.overloaded = overloaded;
+    private static int packetsToConnect(int delayMillis) {
+        SimulatedTunnel tunnel = tunnel(Network.OPEN, 1);
+        tunnel.samplesTraffic = true;
+        tunnel.directDelay = delayMillis;
+        tunnel.relayDelay = 2L * delayMillis;
+        tunnel.a.roundTrips.record(2L * delayMillis, tunnel.now());
+        tunnel.b.roundTrips.record(2L * delayMillis, tunnel.now());
         tunnel.a.send();
-        tunnel.run(3_000);
-        assertEquals(Set.of(1), tunnel.b.received.keySet());
-        int before = tunnel.packetsSent;
-        tunnel.run(30_000);
-        return tunnel.packetsSent - before;
+        for (int i = 0;
+                i < 10_000 && !(tunnel.a.phase() == PathPhase.DIRECT && tunnel.b.phase() == PathPhase.DIRECT);
+                i++) {
+            tunnel.run(1);
+        }
+        assertEquals(List.of(PathPhase.DIRECT, PathPhase.DIRECT), List.of(tunnel.a.phase(), tunnel.b.phase()));
+        return tunnel.packetsSent;
+    }
+
+    @Test
+    void slowPeersDoNotDelayTheFailoverOfAFastOne() {
+        SimulatedTunnel tunnel = tunnel(Network.OPEN, 1);
+        tunnel.directDelay = 10;
+        stream(tunnel, 200, 3_000);
+        tunnel.a.roundTrips.record(5_000, tunnel.now());
+        tunnel.b.roundTrips.record(5_000, tunnel.now());
+        tunnel.a.acceptsDirect = false;
+        stream(tunnel, 200, 2_400);
+        assertEquals(PathPhase.RELAYED, tunnel.a.phase());
     }
 
     @Test
@@ -270,8 +285,7 @@ class PeerConnectionSimulationTest {
                 ReplayGuard.Sequence.NONE,
                 ReplayGuard.Sequence.NONE,
                 ConnectivityCheck.Purpose.FAILOVER,
-                null,
-                false);
+                null);
         StunMessage forged = StunMessage.parse(check.encode(NodeId.of(2), NodeId.of(1), Bytes.sha256()))
                 .orElseThrow();
         List<byte[]> responses = new ArrayList<>();
@@ -450,12 +464,14 @@ class PeerConnectionSimulationTest {
     }
 
     @Test
-    void busyNodeFailsOverQuicklyAfterAnOverloadHasEnded() {
+    void busyNodeFailsOverQuicklyAfterRoundTripsHaveRecovered() {
         SimulatedTunnel tunnel = tunnel(Network.OPEN, 1);
         tunnel.samplesTraffic = true;
-        tunnel.b.overloaded = true;
-        stream(tunnel, 200, 3_000);
-        tunnel.b.overloaded = false;
+        tunnel.directDelay = 700;
+        tunnel.relayDelay = 1_400;
+        stream(tunnel, 200, 6_000);
+        tunnel.directDelay = 10;
+        tunnel.relayDelay = 30;
         stream(tunnel, 200, 25_000);
         tunnel.a.acceptsDirect = false;
         stream(tunnel, 200, 3_000);

@@ -11,6 +11,7 @@ import io.wgfabric.protocol.internal.crypto.PrivateKey;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.relay.CheckEnvelope;
 import io.wgfabric.protocol.internal.relay.StunMessage;
+import io.wgfabric.protocol.internal.udp.RoundTripEstimator;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
@@ -114,7 +115,8 @@ final class SimulatedTunnel {
         /** The checks and responses that this end has sent. */
         final List<StunMessage> sentChecks = new ArrayList<>();
 
-        boolean overloaded;
+        final RoundTripEstimator roundTrips = new RoundTripEstimator();
+
         boolean agentRuns = true;
         boolean acceptsDirect = true;
 
@@ -274,8 +276,8 @@ final class SimulatedTunnel {
         }
 
         @Override
-        public boolean isOverloaded() {
-            return overloaded;
+        public RoundTripEstimator nodeRoundTrips() {
+            return roundTrips;
         }
 
         @Override

@@ -18,6 +18,7 @@ import io.wgfabric.manager.internal.relay.Relay;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.relay.RelayFrame;
 import io.wgfabric.protocol.internal.relay.StunMessage;
+import io.wgfabric.protocol.internal.udp.RoundTripEstimator;
 import io.wgfabric.protocol.internal.udp.UdpEventLoop;
 import io.wgfabric.protocol.internal.udp.UdpSocket;
 import java.io.IOException;
@@ -71,7 +72,12 @@ final class RelayFuzzTest extends FuzzTestBase implements RelayClient.Listener {
         clientKey = manager.context.relayKeys().keyOf(self);
         var api = new ControlPlaneClient(manager.managerTls, List.of("127.0.0.1:" + manager.port()), null);
         client = loop.call(() -> new RelayClient(
-                self, loop, UdpSocket.bind(loop, ANY_PORT, (socket, datagram, sender) -> {}), api, this));
+                self,
+                loop,
+                UdpSocket.bind(loop, ANY_PORT, (socket, datagram, sender) -> {}),
+                api,
+                new RoundTripEstimator(),
+                this));
         socketLogger.setFilter(entry -> entry.getThrown() == null || loggedErrors.add(entry.getThrown()));
     }
 

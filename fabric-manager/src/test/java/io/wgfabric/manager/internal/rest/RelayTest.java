@@ -25,6 +25,7 @@ import io.wgfabric.manager.internal.rest.TestManager.JoinedNode;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.relay.RelayFrame;
 import io.wgfabric.protocol.internal.relay.StunMessage;
+import io.wgfabric.protocol.internal.udp.RoundTripEstimator;
 import io.wgfabric.protocol.internal.udp.UdpEventLoop;
 import io.wgfabric.protocol.internal.udp.UdpSocket;
 import java.io.IOException;
@@ -78,6 +79,7 @@ class RelayTest extends ManagerTestBase {
                     loop,
                     UdpSocket.bind(loop, new InetSocketAddress(LOOPBACK, 0), this::onDatagram),
                     client,
+                    new RoundTripEstimator(),
                     this));
             List<Endpoint> endpoints =
                     transport == Transport.UDP ? List.of(new Endpoint(Address.of(LOOPBACK), udpPort)) : List.of();

@@ -4,7 +4,6 @@ import io.wgfabric.api.ApiProblemType;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.codec.Json;
-import io.wgfabric.protocol.internal.system.SchedulingDelay;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import java.io.Closeable;
 import java.io.IOException;
@@ -166,7 +165,6 @@ public final class ControlPlaneClient implements AutoCloseable {
         Long since = slowSince;
         // After an outage of all managers, all nodes connect at once.
         return streamConnectFailure != null
-                || SchedulingDelay.PROCESS.isStarved()
                 || (since != null && System.nanoTime() - since < SLOW_MODE_DURATION.toNanos());
     }
 
@@ -461,7 +459,7 @@ public final class ControlPlaneClient implements AutoCloseable {
                 ? BodyPublishers.ofString(yaml.text())
                 : body == null ? BodyPublishers.noBody() : BodyPublishers.ofByteArray(Json.write(body));
         return request(manager, path, requestId)
-                .timeout(SchedulingDelay.PROCESS.extend(timeout))
+                .timeout(timeout)
                 .header("Content-Type", body instanceof YamlBody ? "application/yaml" : "application/json")
                 .method(method, content)
                 .build();

@@ -7,7 +7,6 @@ import io.wgfabric.protocol.internal.Timing;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.netmap.SignedNetmap;
 import io.wgfabric.protocol.internal.netmap.SignedNetmapDelta;
-import io.wgfabric.protocol.internal.system.SchedulingDelay;
 import io.wgfabric.protocol.internal.wire.KeepaliveMode;
 import io.wgfabric.protocol.internal.wire.ProbeMessages.ProbeInstruction;
 import java.io.BufferedReader;
@@ -20,7 +19,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -274,13 +272,11 @@ public final class NetmapStreamClient implements AutoCloseable {
     private void runWatchdog() {
         long delayNanos = mode.readTimeout(timing).toNanos();
         while (!closed) {
-            long dueNanos = System.nanoTime() + delayNanos;
             LockSupport.parkNanos(delayNanos);
-            SchedulingDelay.PROCESS.record(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - dueNanos));
             InputStream stream = activeStream;
             long idleNanos = stream == null ? 0 : System.nanoTime() - lastLineNanos;
             Duration readTimeout = mode.readTimeout(timing).plus(Timing.slack(client.clusterSize()));
-            long timeoutNanos = SchedulingDelay.PROCESS.extend(readTimeout.toNanos());
+            long timeoutNanos = readTimeout.toNanos();
             if (stream != null && idleNanos > timeoutNanos) {
                 lastLineNanos = System.nanoTime();
                 // Retrying this manager first would take long enough for the others to mark the node offline.

@@ -6,7 +6,6 @@ import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollEventLoopGroup;
 import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
-import io.wgfabric.protocol.internal.system.SchedulingDelay;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.net.InetAddress;
@@ -32,9 +31,6 @@ public final class UdpEventLoop implements Executor, AutoCloseable {
     private final boolean isNative;
     private final EventLoopGroup group;
     private final EventLoop loop;
-
-    /** When the scheduling delay was last sampled. Confined to the loop. */
-    private long sampledAt = nowMillis();
 
     public UdpEventLoop(String threadName) {
         this(threadName, Epoll.isAvailable());
@@ -108,7 +104,6 @@ public final class UdpEventLoop implements Executor, AutoCloseable {
     public final class Timer {
         private final Runnable task;
         private @Nullable Future<?> pending;
-        private long dueAt;
 
         private Timer(Runnable task) {
             this.task = task;
@@ -118,7 +113,6 @@ public final class UdpEventLoop implements Executor, AutoCloseable {
         public void schedule(long delayMillis) {
             cancel();
             if (!loop.isShuttingDown()) {
-                dueAt = nowMillis() + Math.max(0, delayMillis);
                 pending = loop.schedule(this::run, delayMillis, TimeUnit.MILLISECONDS);
             }
         }
@@ -131,11 +125,6 @@ public final class UdpEventLoop implements Executor, AutoCloseable {
         }
 
         private void run() {
-            // One pause delays many timers, but counts once.
-            if (dueAt > sampledAt) {
-                sampledAt = nowMillis();
-                SchedulingDelay.PROCESS.record(sampledAt - dueAt);
-            }
             pending = null;
             try {
                 task.run();
