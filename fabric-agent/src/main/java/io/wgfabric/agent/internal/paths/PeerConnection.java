@@ -306,7 +306,8 @@ final class PeerConnection {
             return Math.max(checks.dueAt(), round == 1 ? directMessageAt + DIRECT_GRACE_MILLIS : PathState.NEVER)
                     + (waits ? Math.max(environment.backlogMillis(), timeoutMillis()) : 0);
         }
-        boolean isProven = state.phase() == PathPhase.DIRECT && checks.unanswered() == 0 && !meter.sendsOneWay();
+        // Silence proves nothing, because wireguard-go does not count a packet that the host refuses to send.
+        boolean isProven = state.phase() == PathPhase.DIRECT && checks.unanswered() == 0 && meter.isReceiving();
         return isProven && environment.samplesTraffic() ? Long.MAX_VALUE : checks.dueAt();
     }
 

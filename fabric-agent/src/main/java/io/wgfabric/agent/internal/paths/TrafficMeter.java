@@ -21,7 +21,13 @@ final class TrafficMeter {
     /** The counters in the last entry; null if there was none. */
     private @Nullable PeerTraffic observed;
 
+    private boolean isReceiving;
     private boolean sendsOneWay;
+
+    /** Returns whether the last sample showed a packet from the peer. */
+    boolean isReceiving() {
+        return isReceiving;
+    }
 
     /** Returns whether the last sample showed data that the peer did not answer. */
     boolean sendsOneWay() {
@@ -52,24 +58,23 @@ final class TrafficMeter {
     PathEvent.TrafficSampled sample(@Nullable PeerTraffic counters) {
         PeerTraffic current = counters == null ? reported : counters;
         long sent = current.sentBytes() - sampled.sentBytes();
-        boolean isUnanswered = isUnanswered(current);
-        var event = new PathEvent.TrafficSampled(hasUnreportedTraffic(current), sent, isUnanswered && !sendsOneWay);
-        sendsOneWay = isUnanswered;
-        sampled = current;
+        boolean sentOneWay = sendsOneWay;
+        advanceTo(current);
+        var event = new PathEvent.TrafficSampled(hasUnreportedTraffic(current), sent, sendsOneWay && !sentOneWay);
         reported = current;
         return event;
     }
 
     /** Takes a sample of an idle connection. Returns whether it shows traffic, which {@link #observe} will then report. */
     boolean sampleIdle(PeerTraffic current) {
-        sendsOneWay = isUnanswered(current);
-        sampled = current;
+        advanceTo(current);
         return hasUnreportedTraffic(current);
     }
 
-    private boolean isUnanswered(PeerTraffic current) {
-        return current.sentBytes() - sampled.sentBytes() > WireGuardMessageType.KEEPALIVE_BYTES
-                && current.receivedBytes() == sampled.receivedBytes();
+    private void advanceTo(PeerTraffic current) {
+        isReceiving = current.receivedBytes() != sampled.receivedBytes();
+        sendsOneWay = !isReceiving && current.sentBytes() - sampled.sentBytes() > WireGuardMessageType.KEEPALIVE_BYTES;
+        sampled = current;
     }
 
     private boolean hasUnreportedTraffic(PeerTraffic current) {

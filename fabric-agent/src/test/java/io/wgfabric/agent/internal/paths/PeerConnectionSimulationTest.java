@@ -181,6 +181,30 @@ class PeerConnectionSimulationTest {
         }
     }
 
+    /** The counters of both ends stand still, because the peer only replies. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 3_000, 8_000})
+    void busyNodeFailsOverIfItsOwnHostRefusesThePackets(int pauseMillis) {
+        for (int seed = 0; seed < SEEDS / 10; seed++) {
+            SimulatedTunnel tunnel = tunnel(Network.OPEN, seed);
+            tunnel.samplesTraffic = true;
+            stream(tunnel, 1_000, 30_000);
+            tunnel.run(pauseMillis);
+            tunnel.a.sendsDirect = false;
+            int lost = 0;
+            for (int second = 0; second < 20; second++) {
+                int number = tunnel.a.send();
+                tunnel.run(1_000);
+                if (tunnel.b.received.containsKey(number)) {
+                    tunnel.b.send();
+                } else {
+                    lost++;
+                }
+            }
+            assertTrue(lost <= 3, lost + " packets lost with seed " + seed);
+        }
+    }
+
     /** Each retry would add to the load that delays the responses. */
     @Test
     void slowResponsesCauseNoRetriesOnceTheNodeHasMeasuredThem() {
@@ -442,11 +466,16 @@ class PeerConnectionSimulationTest {
         tunnel.samplesTraffic = true;
         tunnel.directDelay = delayMillis;
         tunnel.a.send();
-        tunnel.run(60_000);
+        tunnel.run(1_000);
         assertEquals(Set.of(1), tunnel.b.received.keySet());
-        assertEquals(PathPhase.IDLE, tunnel.a.phase());
         // Two checks and their responses, after the round trip in which the agents exchange their nonces.
         assertEquals(6, tunnel.a.sentChecks.size() + tunnel.b.sentChecks.size());
+
+        // One end checks the silent path each second until the connection is idle.
+        tunnel.run(60_000);
+        assertEquals(PathPhase.IDLE, tunnel.a.phase());
+        int messages = tunnel.a.sentChecks.size() + tunnel.b.sentChecks.size();
+        assertTrue(messages <= 6 + 2 * PathStateMachine.IDLE_AFTER_MILLIS / 1_000, messages + " messages");
     }
 
     @Test

@@ -32,7 +32,7 @@ import java.util.function.Supplier;
 /**
  * Two {@link PeerConnection}s on a simulated clock and network, each with a model of WireGuard. The model has the
  * behavior that matters here: it holds packets during a handshake, abandons its handshake for the peer's, retries after
- * 5 s, and roams to the source of every valid packet.
+ * 5 s, roams to the source of every valid packet, and does not count a packet that its own host refuses to send.
  */
 final class SimulatedTunnel {
     static final NodeId RELAY = NodeId.of(9);
@@ -120,6 +120,9 @@ final class SimulatedTunnel {
         boolean agentRuns = true;
         boolean acceptsDirect = true;
 
+        /** False if the host's own firewall refuses direct packets. */
+        boolean sendsDirect = true;
+
         /** Whether direct packets are accepted only within 30 s of sending one. */
         boolean isBehindNat;
 
@@ -181,7 +184,7 @@ final class SimulatedTunnel {
 
         private void emit(int type, int value, int size) {
             ByteBuf packet = Unpooled.buffer().writeIntLE(type).writeInt(value).writeZero(size - 8);
-            sentBytes += size;
+            sentBytes += sendsToProxy || sendsDirect ? size : 0;
             if (!sendsToProxy) {
                 sendToPeer(new NetworkPath.Direct(peerEndpoint), packet);
             } else if (agentRuns) {
@@ -287,6 +290,9 @@ final class SimulatedTunnel {
 
         @Override
         public void sendToPeer(NetworkPath path, ByteBuf packet) {
+            if (path instanceof NetworkPath.Direct && !sendsDirect) {
+                return;
+            }
             packetsSent++;
             CheckEnvelope.unwrap(packet.copy()).ifPresent(sentChecks::add);
             ByteBuf copy = packet.copy();
