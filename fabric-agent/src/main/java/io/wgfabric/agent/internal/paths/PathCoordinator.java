@@ -263,7 +263,7 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
     /** Returns whether the connections rely on samples instead of checks; see {@link ConnectionLoad}. */
     public boolean isBusy() {
         PeerConnectionManager manager = connections;
-        return manager != null && manager.monitoring() == ConnectionLoad.Monitoring.SAMPLES;
+        return manager != null && manager.isBusy();
     }
 
     /** Returns whether a peer's connection is being set up or works. */

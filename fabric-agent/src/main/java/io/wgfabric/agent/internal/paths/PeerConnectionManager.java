@@ -269,8 +269,8 @@ public final class PeerConnectionManager implements AutoCloseable {
         loop.execute(() -> slot(InterfaceSlot.MAIN).peers().values().forEach(peer -> peer.connection.announce()));
     }
 
-    ConnectionLoad.Monitoring monitoring() {
-        return load.monitoring();
+    boolean isBusy() {
+        return load.isBusy();
     }
 
     private void onMonitoringChange() {
@@ -278,18 +278,9 @@ public final class PeerConnectionManager implements AutoCloseable {
         listener.onMonitoringChange();
     }
 
-    /**
-     * Takes note of a poll of the main interface.
-     *
-     * @param sample the counters of the peers, where they may have changed; null if the node was not busy
-     */
-    void onPoll(boolean hasTraffic, @Nullable Map<PublicKey, PeerTraffic> sample) {
-        loop.execute(() -> {
-            load.recordPoll(hasTraffic);
-            if (sample != null) {
-                distribute(sample);
-            }
-        });
+    /** @param sample the counters of the main interface's peers, where they may have changed */
+    void onTrafficSample(Map<PublicKey, PeerTraffic> sample) {
+        loop.execute(() -> distribute(sample));
     }
 
     private void distribute(Map<PublicKey, PeerTraffic> sample) {
@@ -604,7 +595,7 @@ public final class PeerConnectionManager implements AutoCloseable {
 
         @Override
         public boolean samplesTraffic() {
-            return load.monitoring() == ConnectionLoad.Monitoring.SAMPLES && slot.id() == InterfaceSlot.MAIN;
+            return load.isBusy() && slot.id() == InterfaceSlot.MAIN;
         }
 
         @Override

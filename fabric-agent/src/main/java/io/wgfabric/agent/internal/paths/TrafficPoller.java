@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Polls the main interface on behalf of a node with many connections; see {@link ConnectionLoad}. The interface's packet
+ * Polls the main interface on behalf of a busy node; see {@link ConnectionLoad}. The interface's packet
  * counters are cheap to read, so the counters of the peers are read only if those have changed. Confined to the reconcile
  * thread.
  */
@@ -18,15 +18,13 @@ final class TrafficPoller {
     static final Duration INTERVAL = Duration.ofSeconds(1);
 
     private long polledAt = PathState.NEVER;
-    private Optional<InterfaceCounters> polled = Optional.empty();
     private Optional<InterfaceCounters> sampled = Optional.empty();
 
     /** Returns the time until the next poll, or empty if the connections need none. */
     Optional<Duration> nextDelay(PeerConnectionManager connections) {
-        return connections.monitoring() == ConnectionLoad.Monitoring.CHECKS
-                ? Optional.empty()
-                : Optional.of(
-                        Duration.ofMillis(Math.max(0, polledAt + INTERVAL.toMillis() - UdpEventLoop.nowMillis())));
+        return connections.isBusy()
+                ? Optional.of(Duration.ofMillis(Math.max(0, polledAt + INTERVAL.toMillis() - UdpEventLoop.nowMillis())))
+                : Optional.empty();
     }
 
     /** Polls if that is due. Fails like {@link WireGuardBackend#read()}. */
@@ -36,16 +34,8 @@ final class TrafficPoller {
         }
         polledAt = UdpEventLoop.nowMillis();
         Optional<InterfaceCounters> current = tunnel.counters();
-        Map<PublicKey, PeerTraffic> sample = null;
-        if (connections.monitoring() == ConnectionLoad.Monitoring.SAMPLES) {
-            sample = mayDiffer(sampled, current) ? tunnel.traffic() : Map.of();
-            sampled = current;
-        }
-        connections.onPoll(mayDiffer(polled, current), sample);
-        polled = current;
-    }
-
-    private static boolean mayDiffer(Optional<InterfaceCounters> before, Optional<InterfaceCounters> current) {
-        return current.isEmpty() || !current.equals(before);
+        boolean mayDiffer = current.isEmpty() || !current.equals(sampled);
+        connections.onTrafficSample(mayDiffer ? tunnel.traffic() : Map.of());
+        sampled = current;
     }
 }

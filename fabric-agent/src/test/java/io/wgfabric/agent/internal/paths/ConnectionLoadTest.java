@@ -17,34 +17,19 @@ class ConnectionLoadTest {
         return load;
     }
 
-    private static void poll(ConnectionLoad load, boolean hasTraffic) {
-        for (int second = 0; second < 8; second++) {
-            load.recordPoll(hasTraffic);
-        }
-    }
-
     @ParameterizedTest
-    @CsvSource({
-        "10,3,false,CHECKS",
-        "10,5,true,CHECKS_AND_POLLS",
-        "10,6,true,SAMPLES",
-        "1000,30,true,CHECKS_AND_POLLS",
-        "1000,30,false,SAMPLES",
-        "1000,60,true,SAMPLES"
-    })
-    void selectsTheCheaperMonitoring(int peers, int active, boolean hasTraffic, ConnectionLoad.Monitoring expected) {
-        ConnectionLoad load = load(peers, active);
-        poll(load, hasTraffic);
-        assertEquals(expected, load.monitoring());
+    @CsvSource({"10,3,false", "10,4,true", "200,4,true", "1000,19,false", "1000,20,true"})
+    void isBusyWhileSamplesAreCheaperThanChecks(int peers, int active, boolean expected) {
+        assertEquals(expected, load(peers, active).isBusy());
     }
 
     @Test
     void reportsEachChangeOnce() {
-        ConnectionLoad load = load(100, 4);
-        poll(load, true);
-        assertEquals(2, changes);
-        poll(load, false);
+        ConnectionLoad load = load(100, 5);
+        assertEquals(1, changes);
         load.recordPhaseChange(PathPhase.DIRECT, PathPhase.IDLE);
-        assertEquals(4, changes);
+        assertEquals(1, changes);
+        load.recordPhaseChange(PathPhase.DIRECT, PathPhase.IDLE);
+        assertEquals(2, changes);
     }
 }
