@@ -50,7 +50,6 @@ final class ChangedPeerTracker {
 
     private long lastFullPassNanos;
     private long lastResyncNanos;
-    private boolean changedSinceFullPass;
 
     /** What the connections need of a resync. */
     enum Activity {
@@ -58,8 +57,6 @@ final class ChangedPeerTracker {
         IDLE,
         /** A read of their entries. */
         ACTIVE,
-        /** Little, because traffic samples reveal which of them need attention; see {@link PathCoordinator#isBusy}. */
-        SAMPLED,
         /** A full pass, which retries a failed step or reports a change to the managers. */
         OUT_OF_DATE
     }
@@ -111,7 +108,6 @@ final class ChangedPeerTracker {
             baseline = counterSource.get();
         }
         lastResyncNanos = resync || subset == null ? now : lastResyncNanos;
-        changedSinceFullPass = subset != null && (changedSinceFullPass || !subset.idle());
         return subset;
     }
 
@@ -123,9 +119,8 @@ final class ChangedPeerTracker {
             return true;
         }
         long age = now - lastFullPassNanos;
-        boolean isStable = activity == Activity.SAMPLED && !changedSinceFullPass;
         return age >= MAX_ACTIVE_FULL_PASS_INTERVAL.toNanos()
-                || (!isStable && age >= members * FULL_PASS_INTERVAL_PER_MEMBER.toNanos());
+                || age >= members * FULL_PASS_INTERVAL_PER_MEMBER.toNanos();
     }
 
     /** Returns whether the host may have changed in a way that no monitor reports. */

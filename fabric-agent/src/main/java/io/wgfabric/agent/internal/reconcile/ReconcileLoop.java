@@ -341,9 +341,6 @@ public final class ReconcileLoop {
         if (hasFailed || hasUnreportedPaths) {
             return ChangedPeerTracker.Activity.OUT_OF_DATE;
         }
-        if (paths.isBusy()) {
-            return ChangedPeerTracker.Activity.SAMPLED;
-        }
         return paths.isIdle() && reportedIdle ? ChangedPeerTracker.Activity.IDLE : ChangedPeerTracker.Activity.ACTIVE;
     }
 

@@ -279,18 +279,6 @@ class ChangedPeerTrackerTest {
     }
 
     @Test
-    void busyNodeSkipsFullPassesWhileItsPathsAreStable() {
-        Netmap netmap = idleMeshOf(10);
-        List<Boolean> full = new ArrayList<>();
-        for (int i = 0; i < 10; i++) {
-            now += ReconcileScheduler.RESYNC_INTERVAL.toNanos();
-            full.add(scope.next(netmap, self, i == 8 ? Set.of(self.id()) : Set.of(), Activity.SAMPLED, now) == null);
-            scope.markConverged(netmap);
-        }
-        assertEquals(List.of(false, false, false, false, false, false, false, true, false, true), full);
-    }
-
-    @Test
     void failureOrResolverChangeDoesNotWaitForTheLongerInterval() {
         Netmap netmap = idleMeshOf(100);
         assertNotNull(resync(netmap, false));
