@@ -38,6 +38,9 @@ final class PeerConnection {
     /** The checks also keep NAT mappings open, so the interval must stay well below their timeout. */
     static final long MAX_CHECK_INTERVAL_MILLIS = 10_000;
 
+    /** The shortest interval at which a busy node checks a direct path whose counters stand still. */
+    static final long SILENT_CHECK_INTERVAL_MILLIS = 4_000;
+
     /** How long a connecting node delays its checks of the relays after a direct message from the peer. */
     private static final long DIRECT_GRACE_MILLIS = 500;
 
@@ -306,9 +309,16 @@ final class PeerConnection {
             return Math.max(checks.dueAt(), round == 1 ? directMessageAt + DIRECT_GRACE_MILLIS : PathState.NEVER)
                     + (waits ? Math.max(environment.backlogMillis(), timeoutMillis()) : 0);
         }
-        // Silence proves nothing, because wireguard-go does not count a packet that the host refuses to send.
-        boolean isProven = state.phase() == PathPhase.DIRECT && checks.unanswered() == 0 && meter.isReceiving();
-        return isProven && environment.samplesTraffic() ? Long.MAX_VALUE : checks.dueAt();
+        boolean isHealthy = state.phase() == PathPhase.DIRECT && checks.unanswered() == 0 && !meter.sendsOneWay();
+        if (!isHealthy || !environment.samplesTraffic()) {
+            return checks.dueAt();
+        }
+        // A silent path is probably unused, but wireguard-go also counts no packet that the host refuses to send.
+        // One end waits longer, so that the other's checks replace its own instead of crossing them.
+        long interval = self.compareTo(peer) < 0 ? SILENT_CHECK_INTERVAL_MILLIS : SILENT_CHECK_INTERVAL_MILLIS * 5 / 4;
+        return meter.isReceiving()
+                ? Long.MAX_VALUE
+                : checks.dueAt() + Math.max(0, interval - environment.checkIntervalMillis());
     }
 
     /** Handles a packet that the local WireGuard has sent to the agent. */

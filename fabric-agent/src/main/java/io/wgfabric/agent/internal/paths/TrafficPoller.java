@@ -1,9 +1,7 @@
 package io.wgfabric.agent.internal.paths;
 
 import io.wgfabric.agent.internal.wireguard.InterfaceCounters;
-import io.wgfabric.agent.internal.wireguard.PeerTraffic;
 import io.wgfabric.agent.internal.wireguard.WireGuardBackend;
-import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.protocol.internal.udp.UdpEventLoop;
 import java.time.Duration;
 import java.util.Map;

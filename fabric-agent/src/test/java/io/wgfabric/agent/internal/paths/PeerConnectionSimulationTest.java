@@ -183,8 +183,8 @@ class PeerConnectionSimulationTest {
 
     /** The counters of both ends stand still, because the peer only replies. */
     @ParameterizedTest
-    @ValueSource(ints = {0, 3_000, 8_000})
-    void busyNodeFailsOverIfItsOwnHostRefusesThePackets(int pauseMillis) {
+    @CsvSource({"0,3", "3000,5", "8000,5"})
+    void busyNodeFailsOverIfItsOwnHostRefusesThePackets(int pauseMillis, int maxLost) {
         for (int seed = 0; seed < SEEDS / 10; seed++) {
             SimulatedTunnel tunnel = tunnel(Network.OPEN, seed);
             tunnel.samplesTraffic = true;
@@ -201,7 +201,7 @@ class PeerConnectionSimulationTest {
                     lost++;
                 }
             }
-            assertTrue(lost <= 3, lost + " packets lost with seed " + seed);
+            assertTrue(lost <= maxLost, lost + " packets lost with seed " + seed);
         }
     }
 
@@ -471,11 +471,12 @@ class PeerConnectionSimulationTest {
         // Two checks and their responses, after the round trip in which the agents exchange their nonces.
         assertEquals(6, tunnel.a.sentChecks.size() + tunnel.b.sentChecks.size());
 
-        // One end checks the silent path each second until the connection is idle.
+        // One end checks the silent path until the connection is idle.
         tunnel.run(60_000);
         assertEquals(PathPhase.IDLE, tunnel.a.phase());
         int messages = tunnel.a.sentChecks.size() + tunnel.b.sentChecks.size();
-        assertTrue(messages <= 6 + 2 * PathStateMachine.IDLE_AFTER_MILLIS / 1_000, messages + " messages");
+        long checks = PathStateMachine.IDLE_AFTER_MILLIS / PeerConnection.SILENT_CHECK_INTERVAL_MILLIS;
+        assertTrue(messages <= 6 + 2 * (checks + 1), messages + " messages");
     }
 
     @Test
