@@ -73,11 +73,11 @@ class PeerConnectionSimulationTest {
 
     /** A collision would delay both packets until WireGuard repeats its initiation after 5 s. */
     @Test
-    void simultaneousFirstPacketsDoNotCollideOnStarvedHosts() {
+    void simultaneousFirstPacketsDoNotCollideOnSaturatedHosts() {
         for (int seed = 0; seed < SEEDS; seed++) {
             SimulatedTunnel tunnel = tunnel(Network.OPEN, seed);
-            tunnel.a.overloaded = true;
-            tunnel.b.overloaded = true;
+            tunnel.a.roundTrips.record(1_500, tunnel.now());
+            tunnel.b.roundTrips.record(1_500, tunnel.now());
             tunnel.maxReadDelay = 1_500;
             tunnel.a.send();
             tunnel.b.send();
@@ -90,8 +90,8 @@ class PeerConnectionSimulationTest {
 
     /** WireGuard ignores the initiations of a peer whose clock was set back, so only the other end's can succeed. */
     @Test
-    void starvedEndStopsWithholdingInitiationsIfItsOwnStayUnanswered() {
-        var arbiter = new HandshakeArbiter(NodeId.of(1), NodeId.of(2), () -> true);
+    void slowEndStopsWithholdingInitiationsIfItsOwnStayUnanswered() {
+        var arbiter = new HandshakeArbiter(NodeId.of(1), NodeId.of(2), () -> 3_000);
         List<Boolean> delivered = new ArrayList<>();
         for (long now = 0; now <= 20_000; now += 5_000) {
             Bytes own = StunMessage.newTransaction();
@@ -181,24 +181,63 @@ class PeerConnectionSimulationTest {
         }
     }
 
+    /** The counters of both ends stand still, because the peer only replies. */
     @ParameterizedTest
-    @EnumSource
-    void bothEndsCheckRarelyWhileOneIsOverloaded(Network network) {
-        int normal = packetsAfterConnecting(network, false);
-        int overloaded = packetsAfterConnecting(network, true);
-
-        assertTrue(overloaded < normal / 2, overloaded + " packets against " + normal);
+    @CsvSource({"0,3", "3000,5", "8000,5"})
+    void busyNodeFailsOverIfItsOwnHostRefusesThePackets(int pauseMillis, int maxLost) {
+        for (int seed = 0; seed < SEEDS / 10; seed++) {
+            SimulatedTunnel tunnel = tunnel(Network.OPEN, seed);
+            tunnel.samplesTraffic = true;
+            stream(tunnel, 1_000, 30_000);
+            tunnel.run(pauseMillis);
+            tunnel.a.sendsDirect = false;
+            int lost = 0;
+            for (int second = 0; second < 20; second++) {
+                int number = tunnel.a.send();
+                tunnel.run(1_000);
+                if (tunnel.b.received.containsKey(number)) {
+                    tunnel.b.send();
+                } else {
+                    lost++;
+                }
+            }
+            assertTrue(lost <= maxLost, lost + " packets lost with seed " + seed);
+        }
     }
 
-    private static int packetsAfterConnecting(Network network, boolean overloaded) {
-        SimulatedTunnel tunnel = tunnel(network, 1);
-        tunnel.a.overloaded = overloaded;
+    /** Each retry would add to the load that delays the responses. */
+    @Test
+    void slowResponsesCauseNoRetriesOnceTheNodeHasMeasuredThem() {
+        assertEquals(packetsToConnect(10), packetsToConnect(700));
+    }
+
+    private static int packetsToConnect(int delayMillis) {
+        SimulatedTunnel tunnel = tunnel(Network.OPEN, 1);
+        tunnel.samplesTraffic = true;
+        tunnel.directDelay = delayMillis;
+        tunnel.relayDelay = 2L * delayMillis;
+        tunnel.a.roundTrips.record(2L * delayMillis, tunnel.now());
+        tunnel.b.roundTrips.record(2L * delayMillis, tunnel.now());
         tunnel.a.send();
-        tunnel.run(3_000);
-        assertEquals(Set.of(1), tunnel.b.received.keySet());
-        int before = tunnel.packetsSent;
-        tunnel.run(30_000);
-        return tunnel.packetsSent - before;
+        for (int i = 0;
+                i < 10_000 && !(tunnel.a.phase() == PathPhase.DIRECT && tunnel.b.phase() == PathPhase.DIRECT);
+                i++) {
+            tunnel.run(1);
+        }
+        assertEquals(List.of(PathPhase.DIRECT, PathPhase.DIRECT), List.of(tunnel.a.phase(), tunnel.b.phase()));
+        return tunnel.packetsSent;
+    }
+
+    @Test
+    void slowPeersDoNotDelayTheFailoverOfAFastOne() {
+        SimulatedTunnel tunnel = tunnel(Network.OPEN, 1);
+        tunnel.directDelay = 10;
+        stream(tunnel, 200, 3_000);
+        tunnel.a.roundTrips.record(5_000, tunnel.now());
+        tunnel.b.roundTrips.record(5_000, tunnel.now());
+        tunnel.a.acceptsDirect = false;
+        stream(tunnel, 200, 2_400);
+        assertEquals(PathPhase.RELAYED, tunnel.a.phase());
     }
 
     @Test
@@ -270,8 +309,7 @@ class PeerConnectionSimulationTest {
                 ReplayGuard.Sequence.NONE,
                 ReplayGuard.Sequence.NONE,
                 ConnectivityCheck.Purpose.FAILOVER,
-                null,
-                false);
+                null);
         StunMessage forged = StunMessage.parse(check.encode(NodeId.of(2), NodeId.of(1), Bytes.sha256()))
                 .orElseThrow();
         List<byte[]> responses = new ArrayList<>();
@@ -428,11 +466,17 @@ class PeerConnectionSimulationTest {
         tunnel.samplesTraffic = true;
         tunnel.directDelay = delayMillis;
         tunnel.a.send();
-        tunnel.run(60_000);
+        tunnel.run(1_000);
         assertEquals(Set.of(1), tunnel.b.received.keySet());
-        assertEquals(PathPhase.IDLE, tunnel.a.phase());
         // Two checks and their responses, after the round trip in which the agents exchange their nonces.
         assertEquals(6, tunnel.a.sentChecks.size() + tunnel.b.sentChecks.size());
+
+        // One end checks the silent path until the connection is idle.
+        tunnel.run(60_000);
+        assertEquals(PathPhase.IDLE, tunnel.a.phase());
+        int messages = tunnel.a.sentChecks.size() + tunnel.b.sentChecks.size();
+        long checks = PathStateMachine.IDLE_AFTER_MILLIS / PeerConnection.SILENT_CHECK_INTERVAL_MILLIS;
+        assertTrue(messages <= 6 + 2 * (checks + 1), messages + " messages");
     }
 
     @Test
@@ -450,12 +494,14 @@ class PeerConnectionSimulationTest {
     }
 
     @Test
-    void busyNodeFailsOverQuicklyAfterAnOverloadHasEnded() {
+    void busyNodeFailsOverQuicklyAfterRoundTripsHaveRecovered() {
         SimulatedTunnel tunnel = tunnel(Network.OPEN, 1);
         tunnel.samplesTraffic = true;
-        tunnel.b.overloaded = true;
-        stream(tunnel, 200, 3_000);
-        tunnel.b.overloaded = false;
+        tunnel.directDelay = 700;
+        tunnel.relayDelay = 1_400;
+        stream(tunnel, 200, 6_000);
+        tunnel.directDelay = 10;
+        tunnel.relayDelay = 30;
         stream(tunnel, 200, 25_000);
         tunnel.a.acceptsDirect = false;
         stream(tunnel, 200, 3_000);
