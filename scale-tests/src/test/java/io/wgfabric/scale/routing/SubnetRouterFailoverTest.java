@@ -1,12 +1,15 @@
 package io.wgfabric.scale.routing;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.protocol.internal.wire.Lease;
 import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.internal.cluster.NodeDriver;
+import io.wgfabric.simulation.internal.machine.Await;
 import io.wgfabric.simulation.internal.machine.Durations;
 import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.internal.netns.NamespaceTestHost;
@@ -33,7 +36,7 @@ final class SubnetRouterFailoverTest extends NamespaceTestBase {
     private final NamespaceTestHost lan = addHost("lan");
 
     SubnetRouterFailoverTest() {
-        super(1, "active router", "rounds", "median outage", "max outage", "packets lost on recovery");
+        super(3, "active router", "rounds", "median outage", "max outage", "packets lost on recovery");
         lan.sh("ip link del eth0; ip link add switch up type bridge; ip addr add $1/24 dev switch", PRINTER);
         for (NodeDriver router : routers) {
             String script = "ip -n $0 link add $1 up master switch type veth peer name lan netns $2";
@@ -104,5 +107,55 @@ final class SubnetRouterFailoverTest extends NamespaceTestBase {
     @Test
     void failsOverWhenRouterLosesPower() {
         runFailoverRounds("loses power", 15, router -> router.host().powerOff(), NodeDriver::restart);
+    }
+
+    /** Returns the manager to which a node is connected. */
+    private NodeDriver managerOf(NodeDriver node) {
+        return cluster.managers().stream()
+                .filter(manager -> !node.runChecked("ss", "-Htn", "state", "established", "dst", manager.apiAddress())
+                        .out()
+                        .isBlank())
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** A client gets no route from a manager that has failed, as when that manager is itself the router. */
+    @Order(4)
+    @Test
+    void failsOverWhenTheManagerOfTheClientFailsToo() {
+        NodeDriver manager = managerOf(client);
+        NodeDriver activeRouter = routers.get(0);
+        Duration outage = client.startPing(PRINTER)
+                .measureDuring(() -> {
+                    manager.disconnect();
+                    activeRouter.host().powerOff();
+                    client.machine().awaitPing(PRINTER);
+                })
+                .longestOutage();
+        manager.reconnect();
+        activeRouter.restart();
+        Collections.reverse(routers);
+
+        table.addRow("loses power with the client's manager", 1, outage, outage, "-");
+        checkLatency("failover when a subnet router fails with a manager", 15, outage);
+    }
+
+    @Order(5)
+    @Test
+    void routerKeepsItsSubnetWhenItsManagerIsCutOff() {
+        List<Prefix> subnet = List.of(Prefix.parse(SITE_SUBNET));
+        for (NodeDriver manager : cluster.managers()) {
+            var unused = cluster.awaitConsistentState();
+            manager.host()
+                    .sh("nft 'add table inet cut { chain in { type filter hook input priority 0; "
+                            + "tcp dport 7800 drop; tcp sport 7800 drop; }; }'");
+            boolean hasMoved = Await.poll(
+                    Lease.SHORT.ttl().multipliedBy(2),
+                    () -> cluster.managers().stream()
+                            .anyMatch(other -> other.allowedIps(routers.get(1)).containsAll(subnet)));
+            manager.host().sh("nft delete table inet cut");
+
+            assertFalse(hasMoved, "the route moved while " + manager + " was cut off from the other managers");
+        }
     }
 }
