@@ -137,7 +137,7 @@ final class SubnetRouterFailoverTest extends NamespaceTestBase {
         Collections.reverse(routers);
 
         table.addRow("loses power with the client's manager", 1, outage, outage, "-");
-        checkLatency("failover when a subnet router fails with a manager", 15, outage);
+        checkLatency("failover when a subnet router fails with a manager", 10, outage);
     }
 
     @Order(5)

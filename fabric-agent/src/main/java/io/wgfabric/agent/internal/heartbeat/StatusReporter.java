@@ -141,6 +141,7 @@ public final class StatusReporter {
 
     public void start() {
         paths.onRelayChange(() -> executor.execute(this::onRelayChange));
+        paths.setFailureListener(this::onPathFailure);
         executor.execute(this::heartbeatNow);
     }
 
@@ -383,11 +384,21 @@ public final class StatusReporter {
     }
 
     /**
-     * Publishes the endpoint that the relays see. A lost relay is often the first sign that a manager has failed, so a
-     * heartbeat also checks the manager that serves the watch stream.
+     * Checks that this node's manager still responds if a router or replica does not. The two often share a host or a
+     * site, and the failover arrives on the watch stream.
      */
+    private void onPathFailure(NodeId peer) {
+        boolean mayFailOver = Optional.ofNullable(receiver.netmap())
+                .flatMap(netmap -> netmap.member(peer))
+                .filter(member -> !member.isLeafPeer() || !member.services().isEmpty())
+                .isPresent();
+        if (mayFailOver && !executor.isShutdown()) {
+            reportSoon();
+        }
+    }
+
+    /** Publishes the endpoint that the relays see, without waiting for the next heartbeat. */
     private void onRelayChange() {
-        reportSoon();
         try {
             if (lastContact != null && !paths.reflexiveEndpoints().isEmpty()) {
                 publishEndpoints();

@@ -4,8 +4,8 @@ import java.util.function.IntSupplier;
 
 /**
  * Counts a node's connections, and decides from that how they are monitored. Checks cost something for each active
- * connection, and a sample of WireGuard's counters costs something for each peer. The node is <em>busy</em> while it has so
- * many active connections that samples are cheaper.
+ * connection, and a sample of WireGuard's counters costs something for each peer. The node is <em>busy</em> while it
+ * has so many active connections that samples are cheaper.
  *
  * <p>Performs no I/O. Confined to the event loop unless a method states otherwise.
  */

@@ -65,6 +65,7 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
     private final AtomicBoolean relayChanged = new AtomicBoolean();
     private volatile Runnable fullPass = () -> {};
     private volatile Runnable relayListener = () -> {};
+    private volatile Consumer<NodeId> failureListener = peer -> {};
     private volatile @Nullable PeerConnectionManager connections;
     private volatile boolean isRotating;
 
@@ -110,6 +111,11 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
     /** Sets the listener that runs, on any thread, when {@link #reflexiveEndpoints} may have changed. */
     public void onRelayChange(Runnable listener) {
         relayListener = listener;
+    }
+
+    /** Sets the listener for peers that stop answering their checks. It must not block. */
+    public void setFailureListener(Consumer<NodeId> listener) {
+        failureListener = listener;
     }
 
     /** Selects the path to every peer. It must precede the other selections, and follow {@link #suspend}. */
@@ -434,6 +440,11 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
             scheduler.wake();
         }
         return isRequested;
+    }
+
+    @Override
+    public void onPathFailure(NodeId peer) {
+        failureListener.accept(peer);
     }
 
     @Override

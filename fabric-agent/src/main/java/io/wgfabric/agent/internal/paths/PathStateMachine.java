@@ -21,7 +21,10 @@ final class PathStateMachine {
     /** How long a connection stays up without traffic. Exceeds the 10 s after which WireGuard acknowledges data. */
     static final long IDLE_AFTER_MILLIS = 14_000;
 
-    /** The fraction of the check interval after which a connecting node tries the relays too. It doubles with each round. */
+    /**
+     * The fraction of the check interval after which a connecting node tries the relays too. It doubles with each
+     * round.
+     */
     private static final int FIRST_RETRY_DIVISOR = 20;
 
     /** The shortest time that a selected path has to answer a check. */

@@ -101,6 +101,9 @@ public final class PeerConnectionManager implements AutoCloseable {
     public interface Listener {
         void onConnectionChange(NodeId peer, Urgency urgency);
 
+        /** Reports that a peer has stopped answering its checks. */
+        void onPathFailure(NodeId peer);
+
         /** Reports that the {@link TrafficPoller} may have to start. */
         void onMonitoringChange();
 
@@ -684,6 +687,9 @@ public final class PeerConnectionManager implements AutoCloseable {
             // A check on an idle connection suggests traffic that bypasses the agent.
             boolean mayHaveTraffic = after.phase() == PathPhase.IDLE && event instanceof PathEvent.CheckReceived;
             boolean becameSuspect = after.isSuspect() && !before.isSuspect();
+            if (becameSuspect) {
+                listener.onPathFailure(node);
+            }
             if (moved || mayHaveTraffic || becameSuspect) {
                 listener.onConnectionChange(node, urgency(before, after, event));
             }

@@ -60,7 +60,8 @@ public final class RelayClient {
 
     /**
      * @param socket the socket that shares the main WireGuard port
-     * @param roundTrips the round trips to this node's peers. If they are long, a late response is no reason to move to TLS
+     * @param roundTrips the round trips to this node's peers. If they are long, a late response is no reason to move to
+     *     TLS
      */
     public RelayClient(
             NodeId self,

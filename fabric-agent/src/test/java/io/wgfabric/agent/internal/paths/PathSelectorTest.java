@@ -138,6 +138,9 @@ final class PathSelectorTest implements PeerConnectionManager.Listener {
     public void onRelayChange() {}
 
     @Override
+    public void onPathFailure(NodeId peer) {}
+
+    @Override
     public boolean onUnknownSender(NodeId sender, StunMessage check) {
         return false;
     }

@@ -3,10 +3,11 @@ package io.wgfabric.protocol.internal.udp;
 import java.util.OptionalLong;
 
 /**
- * Derives a timeout from measured round-trip times, as TCP does (RFC 6298 section 2). A round trip includes the time that both
- * ends wait for a CPU, so retries slow down on a saturated host instead of adding to its load.
+ * Derives a timeout from measured round-trip times, as TCP does (RFC 6298 section 2). A round trip includes the time
+ * that both ends wait for a CPU, so retries slow down on a saturated host instead of adding to its load.
  *
- * <p>The caller applies its own lower bound and backoff. Performs no I/O; times are monotonic milliseconds. Not thread-safe.
+ * <p>The caller applies its own lower bound and backoff. Performs no I/O; times are monotonic milliseconds. Not
+ * thread-safe.
  */
 public final class RoundTripEstimator {
     /** Also bounds each measurement, so that a process that was paused does not distort the estimate for long. */
