@@ -362,7 +362,8 @@ tests:
       - eval_time: 8m
         alertname: FabricNodeDown
         exp_alerts: []
-  - name: 'FabricMassFailure replaces the alerts for each peer'
+  # It replaces the alerts for each peer.
+  - name: 'FabricMassFailure'
     interval: 1m
     input_series:
       - series: 'fabric_mass_failure{instance="m1",job="fabric"}'

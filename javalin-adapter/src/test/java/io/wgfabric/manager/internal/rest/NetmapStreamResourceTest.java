@@ -113,10 +113,6 @@ class NetmapStreamResourceTest {
             return reader.readLine() == null;
         }
 
-        JsonNode next(String kind) {
-            return nextMessage(kind).path(kind);
-        }
-
         JsonNode nextMessage(String kind) {
             while (true) {
                 JsonNode line = next();
