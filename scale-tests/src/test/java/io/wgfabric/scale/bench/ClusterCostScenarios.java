@@ -54,6 +54,8 @@ final class ClusterCostScenarios {
             results.accept(ConnectivityMetric.IDLE_PEER_CPU, 100 * mean(usage, cluster.peers(), Usage::cpuSeconds));
             results.accept(ConnectivityMetric.IDLE_PEER_MEMORY, mean(usage, cluster.peers(), Usage::residentMib));
             results.accept(
+                    ConnectivityMetric.IDLE_MANAGER_PACKETS, 60 * mean(usage, cluster.managers(), Usage::packets));
+            results.accept(
                     ConnectivityMetric.IDLE_MANAGER_CPU, 100 * mean(usage, cluster.managers(), Usage::cpuSeconds));
             results.accept(ConnectivityMetric.IDLE_MANAGER_MEMORY, mean(usage, cluster.managers(), Usage::residentMib));
         }
