@@ -267,7 +267,7 @@ public final class PathCoordinator implements PeerConnectionManager.Listener {
     }
 
     /** Returns whether the connections rely on samples instead of checks; see {@link ConnectionLoad}. */
-    public boolean isBusy() {
+    private boolean isBusy() {
         PeerConnectionManager manager = connections;
         return manager != null && manager.isBusy();
     }

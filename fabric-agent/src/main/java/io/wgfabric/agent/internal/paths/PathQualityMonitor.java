@@ -1,5 +1,6 @@
 package io.wgfabric.agent.internal.paths;
 
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,6 +42,10 @@ final class PathQualityMonitor {
 
     boolean hasAnswered(NetworkPath path) {
         return roundTrips.hasAnswered(path);
+    }
+
+    Optional<Long> lowestRoundTripMillis(NetworkPath path) {
+        return roundTrips.lowestMillis(path);
     }
 
     /** Returns when the other paths should be measured next. */

@@ -477,9 +477,14 @@ final class PeerConnection {
         environment.onTransition(before, state, event);
     }
 
-    /** Returns when a response is overdue. Without a recent measurement of its own, a connection uses the node's. */
+    /** Returns when a response is overdue. Only a path that was never measured depends on the node's other peers. */
     private long timeoutMillis() {
-        return roundTrips.timeoutMillis(environment.nowMillis()).orElseGet(this::nodeTimeoutMillis);
+        return roundTrips
+                .timeoutMillis(environment.nowMillis())
+                .orElseGet(() -> Optional.ofNullable(state.path())
+                        .flatMap(quality::lowestRoundTripMillis)
+                        .map(lowest -> 2 * lowest)
+                        .orElseGet(this::nodeTimeoutMillis));
     }
 
     private long nodeTimeoutMillis() {

@@ -3,6 +3,7 @@ package io.wgfabric.agent.internal.paths;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -36,6 +37,10 @@ final class RoundTripComparator {
 
     boolean hasAnswered(NetworkPath path) {
         return lowestMillis.containsKey(path);
+    }
+
+    Optional<Long> lowestMillis(NetworkPath path) {
+        return Optional.ofNullable(lowestMillis.get(path));
     }
 
     /** Returns false if a path is too fast for any other to replace it. */

@@ -228,15 +228,18 @@ class PeerConnectionSimulationTest {
         return tunnel.packetsSent;
     }
 
-    @Test
-    void slowPeersDoNotDelayTheFailoverOfAFastOne() {
+    /** A busy node sends no checks while traffic flows, so the estimate of its path expires. */
+    @ParameterizedTest
+    @CsvSource({"false, 2400", "true, 3400"})
+    void slowPeersDoNotDelayTheFailoverOfAFastOne(boolean isBusy, int outageMillis) {
         SimulatedTunnel tunnel = tunnel(Network.OPEN, 1);
-        tunnel.directDelay = 10;
-        stream(tunnel, 200, 3_000);
+        tunnel.samplesTraffic = isBusy;
+        tunnel.directDelay = 1;
+        stream(tunnel, 200, 25_000);
         tunnel.a.roundTrips.record(5_000, tunnel.now());
         tunnel.b.roundTrips.record(5_000, tunnel.now());
         tunnel.a.acceptsDirect = false;
-        stream(tunnel, 200, 2_400);
+        stream(tunnel, 200, outageMillis);
         assertEquals(PathPhase.RELAYED, tunnel.a.phase());
     }
 
