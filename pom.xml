@@ -34,7 +34,7 @@
 
   <modules>
     <module>fabric-bom</module>
-    <module>fabric-netstack</module>
+    <module>fabric-peer/netstack</module>
     <module>fabric-api</module>
     <module>fabric-protocol</module>
     <module>fabric-core</module>
@@ -47,7 +47,7 @@
     <module>fabric-spring-boot-starter</module>
     <module>fabric-cli</module>
     <module>simulation</module>
-    <module>fabric-lab</module>
+    <module>simulation/lab</module>
     <module>examples</module>
     <module>scale-tests</module>
   </modules>
@@ -858,7 +858,7 @@
     <profile>
       <id>libraries</id>
       <modules>
-        <module>library-tests</module>
+        <module>compatibility/libraries</module>
       </modules>
     </profile>
     <!-- Builds the tutorial's service, which has Spring Boot's parent POM, without installing the libraries first. -->

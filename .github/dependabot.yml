@@ -7,7 +7,7 @@ updates:
     groups:
       compatible: {update-types: [minor, patch]}
   - package-ecosystem: gomod
-    directory: /fabric-netstack/src/main/go
+    directory: /fabric-peer/netstack/src/main/go
     schedule: {interval: weekly}
     groups:
       compatible: {update-types: [minor, patch]}

@@ -31,4 +31,4 @@ jobs:
       - name: Look up the advisories
         run: >-
           micromamba run -n scan osv-scanner scan source --no-call-analysis go
-          --lockfile fabric-cli.cdx.json --lockfile fabric-netstack/src/main/go/go.mod
+          --lockfile fabric-cli.cdx.json --lockfile fabric-peer/netstack/src/main/go/go.mod

@@ -48,7 +48,7 @@ class EmbeddingGuideTest {
      * the tests.
      */
     private static final Set<String> UNPUBLISHED_MODULES =
-            Set.of("fabric-bom", "dist", "examples", "examples/orders", "library-tests", "scale-tests");
+            Set.of("fabric-bom", "dist", "examples", "examples/orders", "compatibility/libraries", "scale-tests");
 
     private static final String EMBED_TUTORIAL = "docs/tutorials/embed.md";
     private static final String PEER_TUTORIAL = "docs/tutorials/java-peer.md";
@@ -165,7 +165,7 @@ class EmbeddingGuideTest {
     void librariesPageShowsTheTestedCodeAndVersions() throws IOException {
         String page = "docs/reference/java-libraries.md";
         var sources = new StringBuilder();
-        try (var files = Files.newDirectoryStream(ROOT.resolve("library-tests/src/test/java/io/wgfabric/libraries"))) {
+        try (var files = Files.newDirectoryStream(ROOT.resolve("compatibility/libraries/src/test/java/io/wgfabric/libraries"))) {
             for (Path file : files) {
                 sources.append(stripIndentation(Files.readString(file)));
             }
@@ -237,8 +237,12 @@ class EmbeddingGuideTest {
 
     @Test
     void bomListsAllPublishedModules() throws IOException {
-        Set<String> published = new TreeSet<>(findAll(MODULE, Files.readString(ROOT.resolve("pom.xml"))));
-        published.removeAll(UNPUBLISHED_MODULES);
+        Set<String> published = new TreeSet<>();
+        for (String module : findAll(MODULE, read("pom.xml"))) {
+            if (!UNPUBLISHED_MODULES.contains(module)) {
+                published.addAll(findAll(Pattern.compile("(?m)^  <artifactId>(.+?)<"), read(module + "/pom.xml")));
+            }
+        }
         String bom = Files.readString(ROOT.resolve("fabric-bom/pom.xml"));
         Set<String> managed = new TreeSet<>(findAll(ARTIFACT, bom.substring(0, bom.indexOf("<build>"))));
         managed.remove("fabric-bom");

@@ -33,7 +33,7 @@ class ModulePathTest {
 
     /** The entries of the test class path that an application of the manager, the peer and Javalin does not have. */
     private static final Pattern UNRELATED_ENTRY = Pattern.compile(
-            "/(examples|simulation|fabric-cli|fabric-lab|fabric-spring-boot-starter)/target/"
+            "/(examples|simulation|fabric-cli|simulation/lab|fabric-spring-boot-starter)/target/"
                     + "|/org/(springframework|infinispan|apache|testcontainers|junit|postgresql|wildfly)/|/com/github/|/ch/qos/");
 
     @TempDir

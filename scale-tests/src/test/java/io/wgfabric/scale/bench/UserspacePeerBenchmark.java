@@ -34,7 +34,7 @@ import java.util.TreeMap;
  * without {@code --userspace}. Requires root, Go, nftables and wireguard-tools.
  */
 public final class UserspacePeerBenchmark {
-    private static final Path GO_MODULE = Path.of("..", "fabric-netstack", "src", "main", "go");
+    private static final Path GO_MODULE = Path.of("../fabric-peer/netstack/src/main/go");
     private static final Address BASELINE = Address.parse("192.168.77.2");
     private static final Address BASELINE_CLIENT = Address.parse("192.168.77.1");
 

@@ -33,8 +33,8 @@ final class CiStageCoverageTest {
             Pattern.compile("@[\\w.]*\\b(Test|ParameterizedTest|RepeatedTest|TestFactory|TestTemplate)\\b");
 
     private final String stages = withoutComments(ROOT.resolve(".ci/stages"));
-    private final List<Path> modules = list(ROOT).stream()
-            .filter(directory -> Files.exists(directory.resolve("pom.xml")))
+    private final List<Path> modules = matches("<module>(.+?)<", read(ROOT.resolve("pom.xml"))).stream()
+            .map(ROOT::resolve)
             .toList();
 
     @Test
@@ -51,12 +51,12 @@ final class CiStageCoverageTest {
     /** A stage must select the tag by itself, so that a repetition of some tests elsewhere does not count. */
     @Test
     void everyTagOfEveryModuleHasAStage() {
-        Set<String> suites = matches("\\bsuite ([\\w-]+ [\\w,-]+)(?!.*-Dtest=)", stages);
+        Set<String> suites = matches("\\bsuite ([\\w-]+ [\\w,/-]+)(?!.*-Dtest=)", stages);
         for (Path module : modules) {
             Set<String> tags = tags(module);
             for (String suite : suites) {
                 String[] tagAndModules = suite.split(" ", 2);
-                if (isInReactor(module, matches("([\\w-]+)", tagAndModules[1]))) {
+                if (isInReactor(module, matches("([\\w/-]+)", tagAndModules[1]))) {
                     tags.remove('"' + tagAndModules[0] + '"');
                 }
             }
@@ -69,7 +69,7 @@ final class CiStageCoverageTest {
         String beforeProfiles = read(ROOT.resolve("pom.xml")).split("<profiles>", 2)[0];
         Set<String> defaultModules = matches("<module>(.+?)<", beforeProfiles);
         List<Path> untagged = modules.stream()
-                .filter(module -> !defaultModules.contains(name(module)))
+                .filter(module -> !defaultModules.contains(directory(module)))
                 .flatMap(module -> testSources(module).stream())
                 .filter(file -> name(file).endsWith("Test.java") && !read(file).contains("\n@Tag"))
                 .toList();
@@ -97,14 +97,23 @@ final class CiStageCoverageTest {
 
     /** Returns whether {@code mvn -pl SELECTED -am} includes the module. */
     private boolean isInReactor(Path module, Set<String> selected) {
-        return selected.contains(name(module))
-                || selected.stream().anyMatch(each -> isInReactor(module, dependencies(each)));
+        return modules.stream()
+                .filter(each -> selected.contains(directory(each)))
+                .anyMatch(each -> dependsOn(each, module));
     }
 
-    private static Set<String> dependencies(String module) {
-        return matches(
-                "<dependency>\\s*<groupId>io.wgfabric</groupId>\\s*<artifactId>(.+?)<",
-                read(ROOT.resolve(module).resolve("pom.xml")));
+    private boolean dependsOn(Path module, Path dependency) {
+        Set<String> artifacts = matches(
+                "<dependency>\\s*<groupId>io.wgfabric</groupId>\\s*<artifactId>(.+?)<", read(module.resolve("pom.xml")));
+        return module.equals(dependency)
+                || modules.stream()
+                        .filter(each -> artifacts.containsAll(
+                                matches("(?m)^  <artifactId>(.+?)<", read(each.resolve("pom.xml")))))
+                        .anyMatch(each -> dependsOn(each, dependency));
+    }
+
+    private static String directory(Path module) {
+        return ROOT.relativize(module).toString();
     }
 
     @Test

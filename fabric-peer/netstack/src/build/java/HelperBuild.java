@@ -175,7 +175,7 @@ final class HelperBuild {
         List<GoModule> modules = linkedModules(platform, toolchain);
         Files.writeString(directory.resolve("THIRD-PARTY-LICENSES"), licenses(modules));
         Files.writeString(directory.resolve("sbom.json"), sbom(modules));
-        Files.copy(Path.of("../LICENSE"), jar.resolve("META-INF/LICENSE"));
+        Files.copy(Path.of("../../LICENSE"), jar.resolve("META-INF/LICENSE"));
         Path copy = Files.createDirectories(MAIN_JAR.resolve(RESOURCES).resolve(platform));
         for (Path file : list(directory, ".*")) {
             Files.copy(file, copy.resolve(file.getFileName()));

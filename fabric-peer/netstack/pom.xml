@@ -7,6 +7,7 @@
     <groupId>io.wgfabric</groupId>
     <artifactId>wireguard-fabric</artifactId>
     <version>0.2.0</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
 
   <artifactId>fabric-netstack</artifactId>
