@@ -28,13 +28,13 @@ open module io.wgfabric.manager {
     exports io.wgfabric.manager.client;
     exports io.wgfabric.manager.client.model;
     exports io.wgfabric.manager.http;
+    exports io.wgfabric.manager.internal.configs to
+            io.wgfabric.javalin;
+    exports io.wgfabric.manager.internal.policy to
+            io.wgfabric.test;
     exports io.wgfabric.manager.internal.rest to
             io.wgfabric.javalin;
-    exports io.wgfabric.manager.internal.rest.policy to
-            io.wgfabric.test;
     exports io.wgfabric.manager.internal.rest.routing to
-            io.wgfabric.javalin;
-    exports io.wgfabric.manager.internal.rest.watch to
             io.wgfabric.javalin;
     exports io.wgfabric.manager.internal.server to
             io.wgfabric.javalin;

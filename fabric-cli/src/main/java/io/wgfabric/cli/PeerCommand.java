@@ -12,8 +12,8 @@ import io.wgfabric.agent.internal.settings.HostSettingsStore;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.cli.admin.NodeCommand;
 import io.wgfabric.cli.logging.ConsoleLogging;
+import io.wgfabric.cli.nodes.NodeCommand;
 import io.wgfabric.cli.output.ConfirmationPrompt;
 import io.wgfabric.cli.output.OutputPrinter;
 import io.wgfabric.cli.output.TextTable;
@@ -48,7 +48,7 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /** Implements {@code fabric peer}, which runs and configures the agent on this host. */
-@Command(
+public @Command(
         name = "peer",
         description = "Run and configure this host as a peer.",
         footer = {
@@ -89,7 +89,7 @@ final class PeerCommand {
     }
 
     /** Options and output streams shared by the commands that act on the local node's data directory. */
-    static final class LocalNodeOptions {
+    public static final class LocalNodeOptions {
         @Spec(Spec.Target.MIXEE)
         private @Nullable CommandSpec spec;
 
@@ -109,7 +109,7 @@ final class PeerCommand {
         }
 
         /** Returns the store of this host's agent, which a manager keeps in a subdirectory. */
-        LocalNodeStore agentStore() {
+        public LocalNodeStore agentStore() {
             return new LocalNodeStore(PeerDataDirectory.findAgent(dataDir));
         }
 
@@ -125,7 +125,7 @@ final class PeerCommand {
             return spec == null ? utf8Writer(System.err) : spec.commandLine().getErr();
         }
 
-        void println(String line) {
+        public void println(String line) {
             PrintWriter out = out();
             out.println(line);
             out.flush();
@@ -136,7 +136,7 @@ final class PeerCommand {
         }
     }
 
-    @Command(
+    public @Command(
             name = "status",
             description = "Show this node's interface and the path to each peer: idle, direct, relayed, through a hub,"
                     + " or unreachable. Does not contact a manager.",
@@ -173,7 +173,7 @@ final class PeerCommand {
             return 0;
         }
 
-        static String format(LocalNodeStatus status, Instant now) {
+        public static String format(LocalNodeStatus status, Instant now) {
             return format(status, now, false);
         }
 

@@ -7,18 +7,18 @@ import io.wgfabric.api.common.Revision;
 import io.wgfabric.cli.output.OutageFormatter;
 import io.wgfabric.cli.support.ApiClientOptions;
 import io.wgfabric.cli.support.PassphraseOptions;
-import io.wgfabric.manager.internal.server.QuorumRecovery;
+import io.wgfabric.manager.internal.managers.QuorumRecovery;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
+import picocli.CommandLine;
 
 /** Implements {@code fabric server recover}, which restarts a cluster from one manager after quorum is lost. */
 @Command(

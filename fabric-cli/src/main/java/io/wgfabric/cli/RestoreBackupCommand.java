@@ -9,8 +9,8 @@ import io.wgfabric.api.security.UserInfo;
 import io.wgfabric.cli.output.OutageFormatter;
 import io.wgfabric.cli.support.InputFileOption;
 import io.wgfabric.cli.support.PassphraseOptions;
-import io.wgfabric.core.internal.backup.Backup;
-import io.wgfabric.manager.internal.server.BackupRestorer;
+import io.wgfabric.core.internal.cluster.Backup;
+import io.wgfabric.manager.internal.cluster.BackupRestorer;
 import io.wgfabric.manager.internal.server.ManagerDependencies;
 import io.wgfabric.manager.internal.storage.ServerSettings;
 import java.io.IOException;
@@ -23,12 +23,12 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
+import picocli.CommandLine;
 
 /** Implements {@code fabric restore}, which creates a manager from a backup. */
 @Command(

@@ -1,39 +1,39 @@
 package io.wgfabric.cli;
 
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.cli.admin.AccessPolicyCommand;
-import io.wgfabric.cli.admin.AgentlessDeviceCommand;
-import io.wgfabric.cli.admin.ApplyCommand;
-import io.wgfabric.cli.admin.AuditCommand;
-import io.wgfabric.cli.admin.BackupCommand;
-import io.wgfabric.cli.admin.CaCommand;
-import io.wgfabric.cli.admin.CliContextCommand;
-import io.wgfabric.cli.admin.ClusterStatusCommand;
-import io.wgfabric.cli.admin.ClusterTimeCommand;
-import io.wgfabric.cli.admin.DnsCommand;
-import io.wgfabric.cli.admin.IpamCommand;
-import io.wgfabric.cli.admin.MeshSettingsCommand;
-import io.wgfabric.cli.admin.NodeCommand;
-import io.wgfabric.cli.admin.OperatorCredentialCommand;
-import io.wgfabric.cli.admin.SigningKeyCommand;
-import io.wgfabric.cli.admin.TokenCommand;
-import io.wgfabric.cli.admin.UserCommand;
+import io.wgfabric.cli.apply.ApplyCommand;
+import io.wgfabric.cli.audit.AuditCommand;
+import io.wgfabric.cli.cluster.BackupCommand;
+import io.wgfabric.cli.cluster.ClusterStatusCommand;
+import io.wgfabric.cli.cluster.ClusterTimeCommand;
+import io.wgfabric.cli.devices.DeviceCommand;
+import io.wgfabric.cli.dns.DnsCommand;
 import io.wgfabric.cli.doctor.DoctorCommand;
 import io.wgfabric.cli.flows.FlowsCommand;
+import io.wgfabric.cli.identity.CliContextCommand;
+import io.wgfabric.cli.identity.OperatorCredentialCommand;
+import io.wgfabric.cli.identity.UserCommand;
+import io.wgfabric.cli.ipam.IpamCommand;
+import io.wgfabric.cli.keys.CaCommand;
+import io.wgfabric.cli.keys.SigningKeyCommand;
 import io.wgfabric.cli.logging.ConsoleLogging;
+import io.wgfabric.cli.mesh.MeshSettingsCommand;
+import io.wgfabric.cli.nodes.NodeCommand;
 import io.wgfabric.cli.output.ErrorMessageFormatter;
 import io.wgfabric.cli.output.Terminal;
+import io.wgfabric.cli.policy.AccessPolicyCommand;
+import io.wgfabric.cli.services.ServiceCommand;
 import io.wgfabric.cli.support.LazySubcommands;
+import io.wgfabric.cli.tokens.TokenCommand;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.logging.Level;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Help;
 import picocli.CommandLine.Help.Ansi;
+import picocli.CommandLine.Help;
 import picocli.CommandLine.IExecutionExceptionHandler;
 import picocli.CommandLine.IExecutionStrategy;
 import picocli.CommandLine.IParameterExceptionHandler;
@@ -43,6 +43,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.UnmatchedArgumentException;
+import picocli.CommandLine;
 
 /** The root {@code fabric} command. Exit status: 0 for success, 1 for a failure or rejection, 2 for a usage error. */
 @Command(
@@ -61,7 +62,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
     NodeCommand.class,
     UserCommand.class,
     PeerCommand.class,
-    AgentlessDeviceCommand.class,
+    DeviceCommand.class,
     MeshSettingsCommand.class,
     AccessPolicyCommand.class,
     DnsCommand.class,

@@ -36,7 +36,7 @@ public record CapturedCliResult(int exitCode, String out, String err) {
     }
 
     /** Runs a CLI command with a file as standard input, which the whole process shares. */
-    static synchronized CapturedCliResult executeWithInput(Path input, String... arguments) throws IOException {
+    public static synchronized CapturedCliResult executeWithInput(Path input, String... arguments) throws IOException {
         InputStream original = System.in;
         try (InputStream in = Files.newInputStream(input)) {
             System.setIn(in);
@@ -59,7 +59,7 @@ public record CapturedCliResult(int exitCode, String out, String err) {
     }
 
     /** Asserts that the command printed a single-line error, and returns it. */
-    String errorLine() {
+    public String errorLine() {
         assertEquals(1, err.lines().count(), err);
         assertTrue(err.startsWith("fabric: "), err);
         assertFalse(err.contains("Exception"), err);

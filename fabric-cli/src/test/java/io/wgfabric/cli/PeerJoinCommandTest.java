@@ -11,7 +11,8 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.internal.state.JoinRule;
-import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.identity.IdentityCommands.SetJoinRules;
+import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
 import io.wgfabric.manager.internal.server.ClusterTestBase;
 import io.wgfabric.manager.internal.server.ManagerServer;
 import io.wgfabric.manager.internal.server.TestCluster;
@@ -121,13 +122,13 @@ final class PeerJoinCommandTest extends ClusterTestBase {
                 new TreeSet<>(Set.of("ci")),
                 new JsonWebKeySet(key).toJson(),
                 null);
-        TestCluster.submit(manager, new Command.SetJoinRules(List.of(rule)));
+        TestCluster.submit(manager, new SetJoinRules(List.of(rule)));
         writeJwt("ci");
         startAgent(manager);
         awaitOutput("Joined cluster");
         killAgents();
         NodeId first = new LocalNodeStore(data).identity().node();
-        TestCluster.submit(manager, new Command.RemoveNode(first, MessageCode.EPHEMERAL_NODE_OFFLINE.with(60)));
+        TestCluster.submit(manager, new RemoveNode(first, MessageCode.EPHEMERAL_NODE_OFFLINE.with(60)));
 
         Process agent = startAgent(manager);
         awaitOutput("Starting node web");

@@ -9,8 +9,8 @@ import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.core.internal.command.Command;
-import io.wgfabric.core.internal.command.InternalCommand;
+import io.wgfabric.core.internal.nodes.NodeCommands.QuarantineNode;
+import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
 import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
 import io.wgfabric.protocol.internal.codec.Json;
 import java.nio.file.Files;
@@ -50,11 +50,11 @@ class AccessibilityTest {
         for (int number = 1; number <= 4; number++) {
             fabric.nodes.join("p" + number, fabric.createToken(1));
         }
-        fabric.submit(new Command.QuarantineNode(fabric.nodeId("p4"), "lost", null));
+        fabric.submit(new QuarantineNode(fabric.nodeId("p4"), "lost", null));
         NodeId router = fabric.nodeId("p1");
         fabric.rotateKeys(router);
         fabric.tag(router, "router", "berlin");
-        fabric.submit(new InternalCommand.AdvertiseRoutes(router, List.of(Prefix.parse("192.168.7.0/24"))));
+        fabric.submit(new AdvertiseRoutes(router, List.of(Prefix.parse("192.168.7.0/24"))));
         ManagerApiClientFactory.forOperator(fabric.adminFile())
                 .call("POST", "/v1/devices", Map.of("name", "phone"), String.class);
         fabric.setPolicy("{'rules':[{'from':['*'],'to':['*']}]}");

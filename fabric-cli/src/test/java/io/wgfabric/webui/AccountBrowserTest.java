@@ -16,7 +16,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.state.IdentityProvider;
 import io.wgfabric.api.node.NodeOwner;
 import io.wgfabric.api.security.OperatorRole;
-import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.identity.IdentityCommands.SetIdentityProvider;
 import io.wgfabric.manager.internal.rest.FakeIdentityProvider;
 import java.io.IOException;
 import java.net.URI;
@@ -42,7 +42,7 @@ class AccountBrowserTest extends BrowserTestBase {
         provider = new FakeIdentityProvider(InstantSource.system());
         var nodes =
                 new IdentityProvider.UserNodes(new TreeSet<>(List.of("staff")), 2, Duration.ofDays(30), false, true);
-        fabric.submit(new Command.SetIdentityProvider(new IdentityProvider(
+        fabric.submit(new SetIdentityProvider(new IdentityProvider(
                 provider.issuer(),
                 FakeIdentityProvider.CLIENT,
                 List.of("openid"),
@@ -141,7 +141,7 @@ class AccountBrowserTest extends BrowserTestBase {
         button(page, "Sign out").click();
         assertThat(page.locator("img.qr")).hasCount(0);
 
-        fabric.submit(new Command.SetIdentityProvider(null));
+        fabric.submit(new SetIdentityProvider(null));
         page = BrowserTestActions.signInAsAdmin(browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric);
         assertThat(page.locator(".issues")).containsText("phone has expired");
         assertTexts("#alarm, .issues h2", "2 issues need attention", "2 issues need attention");
@@ -161,7 +161,7 @@ class AccountBrowserTest extends BrowserTestBase {
         group = "staff";
         button(page, "Sign in").click();
         assertTexts(".empty", "You have no devices yet.");
-        fabric.submit(new Command.SetIdentityProvider(null));
+        fabric.submit(new SetIdentityProvider(null));
         assertThat(button(page, "Sign in")).isVisible();
         browser.discardErrorsWithStatus(401);
     }

@@ -11,10 +11,15 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.security.OperatorRole;
-import io.wgfabric.cli.SimulatedFlows;
+import io.wgfabric.cli.flows.SimulatedFlows;
 import io.wgfabric.core.internal.command.Command;
-import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.core.internal.crypto.OperatorCredential;
+import io.wgfabric.core.internal.identity.IdentityCommands.CreateOperator;
+import io.wgfabric.core.internal.keys.KeyCommands.AdvanceRotation;
+import io.wgfabric.core.internal.keys.KeyCommands.PublishKey;
+import io.wgfabric.core.internal.keys.KeyCommands.RotateNodeKey;
+import io.wgfabric.core.internal.nodes.NodeCommands.TagNode;
+import io.wgfabric.core.internal.policy.PolicyCommands.SetPolicy;
 import io.wgfabric.javalin.internal.RestServer;
 import io.wgfabric.manager.internal.server.ManagerDependencies;
 import io.wgfabric.manager.internal.server.ManagerServer;
@@ -125,7 +130,7 @@ final class BrowserTestCluster implements AutoCloseable {
     /** Creates an operator and returns its credential file. */
     Path createOperator(OperatorRole role) throws IOException {
         OperatorCredential credential = OperatorCredential.generate();
-        submit(new Command.CreateOperator(new Operator(credential.id(), role.text() + "-1", role, credential.hash())));
+        submit(new CreateOperator(new Operator(credential.id(), role.text() + "-1", role, credential.hash())));
         return Files.writeString(
                 root.resolve(role.text() + ".json"),
                 Json.mapper().writeValueAsString(Map.of("credential", credential.reveal())));
@@ -145,26 +150,26 @@ final class BrowserTestCluster implements AutoCloseable {
 
     /** Replaces the cluster's access policy. The JSON may use single quotes in place of double quotes. */
     void setPolicy(String json) {
-        submit(new Command.SetPolicy(Json.mapper().readValue(json.replace('\'', '"'), AccessPolicy.class)));
+        submit(new SetPolicy(Json.mapper().readValue(json.replace('\'', '"'), AccessPolicy.class)));
     }
 
     void tag(NodeId node, String... tags) {
-        submit(new Command.TagNode(node, new TreeSet<>(List.of(tags))));
+        submit(new TagNode(node, new TreeSet<>(List.of(tags))));
     }
 
     /** Completes a key rotation by submitting the commands that the agents would cause. */
     void rotateKeys(NodeId node) {
-        submit(new Command.RotateNodeKey(node));
-        submit(new InternalCommand.PublishKey(
+        submit(new RotateNodeKey(node));
+        submit(new PublishKey(
                 node,
                 InterfaceSlot.SPARE,
                 PrivateKey.generate(new SecureRandom()).publicKey()));
-        submit(new InternalCommand.AdvanceRotation(node, KeyRotation.Phase.MOVE_OUT, false));
-        submit(new InternalCommand.PublishKey(
+        submit(new AdvanceRotation(node, KeyRotation.Phase.MOVE_OUT, false));
+        submit(new PublishKey(
                 node,
                 InterfaceSlot.MAIN,
                 PrivateKey.generate(new SecureRandom()).publicKey()));
-        submit(new InternalCommand.AdvanceRotation(node, KeyRotation.Phase.MOVE_BACK, false));
+        submit(new AdvanceRotation(node, KeyRotation.Phase.MOVE_BACK, false));
     }
 
     String createToken(int uses) {

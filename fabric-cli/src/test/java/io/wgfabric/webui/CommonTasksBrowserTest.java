@@ -15,7 +15,7 @@ import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.internal.state.Topology;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.internal.command.InternalCommand;
+import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
 import io.wgfabric.manager.internal.rest.messages.ApiResponses;
 import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
 import java.nio.file.Files;
@@ -139,7 +139,7 @@ class CommonTasksBrowserTest {
     private void runNetworkTasks() throws Throwable {
         runTask("approve a route", () -> {
             NodeId router = fabric.nodeId("gw-1");
-            fabric.submit(new InternalCommand.AdvertiseRoutes(router, List.of(Prefix.parse("192.168.7.0/24"))));
+            fabric.submit(new AdvertiseRoutes(router, List.of(Prefix.parse("192.168.7.0/24"))));
             BrowserTestActions.navigate(page, "Routes");
             Locator route = BrowserTestActions.row(page, "192.168.7.0/24");
             BrowserTestActions.button(route, "Approve").click();

@@ -8,7 +8,8 @@ import io.wgfabric.agent.internal.membership.NodeClientFactory;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.cli.CapturedCliResult;
-import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.keys.KeyCommands.RotateNodeKey;
+import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
 import io.wgfabric.manager.internal.server.TestCluster;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import io.wgfabric.protocol.internal.codec.Json;
@@ -139,8 +140,8 @@ class DashboardQueriesTest {
     /** Triggers otherwise rare events: a join, a key rotation, a departure and a rejected join. */
     private static void triggerEvents(BrowserTestCluster fixture, String token, int round) throws IOException {
         NodeId node = fixture.nodes.join("web-" + round, token);
-        TestCluster.submit(fixture.managers.get(0), new Command.RotateNodeKey(node));
-        TestCluster.submit(fixture.managers.get(0), new Command.RemoveNode(node, "test"));
+        TestCluster.submit(fixture.managers.get(0), new RotateNodeKey(node));
+        TestCluster.submit(fixture.managers.get(0), new RemoveNode(node, "test"));
         fixture.nodes.stopHeartbeats("web-" + round);
         try {
             fixture.nodes.join("nobody-" + round, token.substring(0, token.length() - 4) + "AAAA");

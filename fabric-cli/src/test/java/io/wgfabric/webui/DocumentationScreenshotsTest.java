@@ -9,7 +9,7 @@ import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.net.TunnelStatus;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.core.internal.command.InternalCommand;
+import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
 import java.awt.image.BufferedImage;
 import java.awt.image.DataBuffer;
 import java.awt.image.IndexColorModel;
@@ -147,7 +147,7 @@ class DocumentationScreenshotsTest {
             }
             NodeId router = fabric.nodeId("berlin-1");
             fabric.tag(router, "berlin", "router");
-            fabric.submit(new InternalCommand.AdvertiseRoutes(router, List.of(Prefix.parse("192.168.7.0/24"))));
+            fabric.submit(new AdvertiseRoutes(router, List.of(Prefix.parse("192.168.7.0/24"))));
             BrowserTestActions.openNode(page, "berlin-1");
             assertThat(page.locator("td .status:is(.direct, .relayed)")).hasCount(5);
             page.setViewportSize(1280, 1220);

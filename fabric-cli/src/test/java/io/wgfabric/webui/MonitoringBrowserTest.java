@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.microsoft.playwright.Locator;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
 import org.junit.jupiter.api.Test;
 
 /** Tests the audit log and metrics pages. */
@@ -42,7 +42,7 @@ class MonitoringBrowserTest extends BrowserTestBase {
     @Test
     void chartsShowWhatHappenedBeforeThePageWasOpened() throws Exception {
         fabric.rotateKeys(join("web-1"));
-        fabric.submit(new Command.RemoveNode(join("web-2"), "retired"));
+        fabric.submit(new RemoveNode(join("web-2"), "retired"));
 
         navigate(page, "Metrics");
 

@@ -13,8 +13,10 @@ import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.core.internal.command.Command;
-import io.wgfabric.core.internal.command.InternalCommand;
+import io.wgfabric.core.internal.ipam.IpamCommands.AddPool;
+import io.wgfabric.core.internal.nodes.NodeCommands.QuarantineNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.UpdateNode;
+import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
@@ -27,8 +29,8 @@ class NodePagesBrowserTest extends BrowserTestBase {
     void nodePageFollowsNodeUntilAfterItsRemoval() throws Exception {
         NodeId id = join("gw-1");
         Node node = fabric.view().node(id).orElseThrow();
-        fabric.submit(new InternalCommand.AdvertiseRoutes(id, List.of(Prefix.parse("192.168.7.0/24"))));
-        fabric.submit(new InternalCommand.UpdateNode(
+        fabric.submit(new AdvertiseRoutes(id, List.of(Prefix.parse("192.168.7.0/24"))));
+        fabric.submit(new UpdateNode(
                 id, new NodeEndpoints(List.of(Address.parse("2001:db8::7")), 4000, 4001), null));
         page.evaluate("() => location.assign('#nodes/gw-1')");
 
@@ -159,7 +161,7 @@ class NodePagesBrowserTest extends BrowserTestBase {
         assertThat(page.locator("#state")).containsText("Updates about every");
         assertThat(page.locator("#alarm")).isEmpty();
 
-        fabric.submit(new Command.QuarantineNode(id, "lost"));
+        fabric.submit(new QuarantineNode(id, "lost"));
 
         assertTexts("#alarm", "1 issue needs attention");
         assertEquals(1, downloads.get());
@@ -199,7 +201,7 @@ class NodePagesBrowserTest extends BrowserTestBase {
     @Test
     void sortsAddressesAndSizesNumericallyOnPhone() {
         for (String pool : List.of("fd00:10::/64", "10.10.0.0/24", "fd00:a::/120", "10.9.0.0/16")) {
-            fabric.submit(new Command.AddPool(Prefix.parse(pool)));
+            fabric.submit(new AddPool(Prefix.parse(pool)));
         }
         page.setViewportSize(390, 844);
         navigate(page, "Addresses");

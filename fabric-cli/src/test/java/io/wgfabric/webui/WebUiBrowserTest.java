@@ -14,7 +14,7 @@ import com.microsoft.playwright.options.AriaRole;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.security.OperatorRole;
-import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
 import io.wgfabric.manager.internal.devices.QrDecoder;
 import io.wgfabric.manager.internal.rest.messages.ApiResponses;
 import io.wgfabric.manager.internal.server.ManagerApiClientFactory;
@@ -382,7 +382,7 @@ class WebUiBrowserTest {
         assertThat(BrowserTestActions.row(page, "phone-1")).containsText("offline");
         assertEquals(List.of(), HeadlessBrowser.accessibilityViolations(page));
         for (String device : List.of("phone-1", "laptop-1")) {
-            fabric.submit(new Command.RemoveNode(fabric.nodeId(device), "done"));
+            fabric.submit(new RemoveNode(fabric.nodeId(device), "done"));
         }
     }
 

@@ -2,7 +2,7 @@ package io.wgfabric.core;
 
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.core.internal.state.model.AuditLogHashChain;
+import io.wgfabric.core.internal.audit.AuditLogHashChain;
 import org.jspecify.annotations.Nullable;
 
 /**

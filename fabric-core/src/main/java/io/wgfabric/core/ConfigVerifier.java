@@ -1,12 +1,12 @@
 package io.wgfabric.core;
 
 import io.wgfabric.api.CommandRejectedException;
-import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
-import io.wgfabric.core.internal.service.DefaultNodeConfig;
+import io.wgfabric.core.internal.configs.DefaultNodeConfig;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.PinnedNetmapVerifier;

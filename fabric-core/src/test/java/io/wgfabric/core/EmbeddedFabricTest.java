@@ -24,18 +24,20 @@ import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.internal.audit.AuditCommands.RecordRejection;
+import io.wgfabric.core.internal.audit.RejectedRequestAuditor;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
-import io.wgfabric.core.internal.command.InternalCommand;
+import io.wgfabric.core.internal.keys.KeyCommands.PublishKey;
+import io.wgfabric.core.internal.keys.KeyCommands.RotateNodeKey;
 import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
 import io.wgfabric.core.internal.log.ReplicatedLog;
-import io.wgfabric.core.internal.manager.LeaderControlLoop;
-import io.wgfabric.core.internal.manager.RejectedRequestAuditor;
+import io.wgfabric.core.internal.managers.LeaderControlLoop;
+import io.wgfabric.core.internal.nodes.NodeJoinService;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.replica.ReplicatedStateView;
 import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
-import io.wgfabric.core.internal.service.NodeJoinService;
 import io.wgfabric.protocol.internal.FeatureLevels;
 import io.wgfabric.protocol.internal.crypto.Certificates;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
@@ -193,7 +195,7 @@ class EmbeddedFabricTest {
     void controllerAdvancesRotationThroughAllPhases() {
         JoinResponse a = join(request(token(0).text(), "a", "j1"));
         JoinResponse b = join(request(token(0).text(), "b", "j2"));
-        submit(new Command.RotateNodeKey(a.node().id()));
+        submit(new RotateNodeKey(a.node().id()));
         publish(a, InterfaceSlot.SPARE);
         assertEquals(KeyRotation.Phase.MOVE_OUT, phase(a));
 
@@ -212,7 +214,7 @@ class EmbeddedFabricTest {
     void rotationSkipsSilentNode() {
         JoinResponse a = join(request(token(0).text(), "a", "j1"));
         join(request(token(0).text(), "b", "j2"));
-        submit(new Command.RotateNodeKey(a.node().id()));
+        submit(new RotateNodeKey(a.node().id()));
         publish(a, InterfaceSlot.SPARE);
         convergeAndTick(a);
         assertEquals(KeyRotation.Phase.MOVE_OUT, phase(a), "rotation must wait for a node that is only briefly silent");
@@ -227,7 +229,7 @@ class EmbeddedFabricTest {
         JoinResponse a = join(request(token(0).text(), "a", "j1"));
         JoinResponse b = join(request(token(0).text(), "b", "j2"));
         presence.recordHeartbeat(b.node().id(), convergedAt(Revision.ZERO));
-        submit(new Command.RotateNodeKey(a.node().id()));
+        submit(new RotateNodeKey(a.node().id()));
         publish(a, InterfaceSlot.SPARE);
         Revision moveRevision = view().revision();
         List<NodeId> awaited = List.of(b.node().id());
@@ -252,7 +254,7 @@ class EmbeddedFabricTest {
     void rotationWaitsOnlyOnceForStraggler() {
         JoinResponse a = join(request(token(0).text(), "a", "j1"));
         JoinResponse hostile = join(request(token(0).text(), "b", "j2"));
-        submit(new Command.RotateNodeKey(a.node().id()));
+        submit(new RotateNodeKey(a.node().id()));
         publish(a, InterfaceSlot.SPARE);
         presence.recordHeartbeat(hostile.node().id(), convergedAt(Revision.ZERO));
         convergeAndTick(a);
@@ -272,7 +274,7 @@ class EmbeddedFabricTest {
     @Test
     void abortsRotationOfOfflineNode() {
         JoinResponse a = join(request(token(0).text(), "a", "j1"));
-        submit(new Command.RotateNodeKey(a.node().id()));
+        submit(new RotateNodeKey(a.node().id()));
         controller.tick();
         now = now.plus(Lease.forCluster(2).ttl());
         controller.tick();
@@ -282,7 +284,7 @@ class EmbeddedFabricTest {
     @Test
     void abortsRotationWhenPhaseTimesOut() {
         JoinResponse a = join(request(token(0).text(), "a", "j1"));
-        submit(new Command.RotateNodeKey(a.node().id()));
+        submit(new RotateNodeKey(a.node().id()));
         controller.tick();
         now = now.plus(LeaderControlLoop.PHASE_TIMEOUT);
         presence.recordHeartbeat(a.node().id(), convergedAt(Revision.ZERO));
@@ -378,7 +380,7 @@ class EmbeddedFabricTest {
     }
 
     private void publish(JoinResponse node, InterfaceSlot slot) {
-        submit(new InternalCommand.PublishKey(node.node().id(), slot, randomKey()));
+        submit(new PublishKey(node.node().id(), slot, randomKey()));
     }
 
     private void submit(Command command) {
@@ -403,7 +405,7 @@ class EmbeddedFabricTest {
                             new Revision(4_500),
                             replicated.digestView().orElseThrow().stateVersion().revision());
                 }
-                Command command = new InternalCommand.RecordRejection("join", Reason.TOKEN_EXPIRED, 1);
+                Command command = new RecordRejection("join", Reason.TOKEN_EXPIRED, 1);
                 var unused = replicated
                         .submit(APPLICATION, new RequestId("r" + i), command)
                         .toCompletableFuture()

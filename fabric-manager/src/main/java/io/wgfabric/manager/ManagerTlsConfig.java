@@ -1,7 +1,7 @@
 package io.wgfabric.manager;
 
 import io.wgfabric.api.common.ClusterId;
-import io.wgfabric.manager.internal.rest.auth.PermissiveClientTrustManager;
+import io.wgfabric.manager.internal.rest.PermissiveClientTrustManager;
 import io.wgfabric.manager.internal.server.ClusterDiscovery;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.crypto.ClusterClientHello;

@@ -14,7 +14,9 @@ import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
-import io.wgfabric.core.internal.command.InternalCommand;
+import io.wgfabric.core.internal.dns.DnsCommands.SetDnsUpstream;
+import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
+import io.wgfabric.core.internal.routes.RouteCommands.ApproveRoutes;
 import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
 import io.wgfabric.peer.ExposedPort;
 import io.wgfabric.peer.FabricPeer;
@@ -221,9 +223,9 @@ class AutoConfigureTestFabricTest {
         var subnets = List.of(Prefix.parse("192.168.7.0/24"));
         var upstream = new DnsUpstream("corp.example", List.of(Endpoint.parse("192.168.7.53:53")));
         for (Command command : List.of(
-                new InternalCommand.AdvertiseRoutes(web.id(), subnets),
-                new Command.ApproveRoutes(web.id(), subnets),
-                new Command.SetDnsUpstream(upstream))) {
+                new AdvertiseRoutes(web.id(), subnets),
+                new ApproveRoutes(web.id(), subnets),
+                new SetDnsUpstream(upstream))) {
             fabric.apply(
                     (actor, request) -> replica.submit(actor, request, command).thenAccept(CommandOutcome::orThrow));
         }

@@ -8,7 +8,7 @@ import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
-import io.wgfabric.manager.internal.rest.policy.PolicyFile;
+import io.wgfabric.manager.internal.policy.PolicyFile;
 import io.wgfabric.peer.FabricPeer;
 import io.wgfabric.peer.internal.netstack.Deadline;
 import io.wgfabric.protocol.internal.storage.AtomicFiles;

@@ -16,7 +16,8 @@ import io.wgfabric.api.node.NodeSummary;
 import io.wgfabric.core.ConfigVerifier;
 import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.NodeConfig;
-import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.keys.KeyCommands.RetireSigningKey;
+import io.wgfabric.core.internal.mesh.MeshCommands.SetMeshSettings;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
 import io.wgfabric.protocol.internal.netmap.Netmap;
@@ -116,7 +117,7 @@ final class ConfigVerifierTest extends InMemoryFabricTestBase {
     @Test
     void rejectsConfigurationOfAnotherNode() {
         NodeSummary hub = joinHub();
-        submit(new Command.SetMeshSettings(new MeshSettings(Topology.HUB, null)));
+        submit(new SetMeshSettings(new MeshSettings(Topology.HUB, null)));
         String spoke = config(joinTenant("acme", "other")).signedText();
         assertInvalid(verifier, "another node", spoke);
         assertInvalid(new ConfigVerifier(pin, hub.id(), clock), "another node", spoke);
@@ -126,7 +127,7 @@ final class ConfigVerifierTest extends InMemoryFabricTestBase {
     void rejectsRetiredSigningKey() {
         NetmapSigner stolen = keyring.signer();
         rotate(SigningKeyType.NETMAP);
-        submit(new Command.RetireSigningKey(SigningKeyType.NETMAP, 1));
+        submit(new RetireSigningKey(SigningKeyType.NETMAP, 1));
         assertAcceptsCurrent(verifier);
         assertInvalid(
                 verifier,
@@ -140,7 +141,7 @@ final class ConfigVerifierTest extends InMemoryFabricTestBase {
         assertAcceptsCurrent(verifier);
         assertAcceptsCurrent(new ConfigVerifier(await(fabric.configs().caPin()), box.id(), clock));
 
-        submit(new Command.RetireSigningKey(SigningKeyType.CA, 1));
+        submit(new RetireSigningKey(SigningKeyType.CA, 1));
         assertAcceptsCurrent(verifier);
         assertNotEquals(pin, verifier.caPin());
         assertEquals(await(fabric.configs().caPin()), verifier.caPin());

@@ -12,7 +12,9 @@ import io.wgfabric.api.internal.state.SigningKeyType;
 import io.wgfabric.api.node.NodeSummary;
 import io.wgfabric.core.ConfigWatch;
 import io.wgfabric.core.NodeConfig;
-import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.nodes.NodeCommands.QuarantineNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.RenameNode;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -50,7 +52,7 @@ final class ConfigWatchTest extends InMemoryFabricTestBase {
 
     /** Renames a node and waits until a separate watch has seen it. */
     private void renameAndObserve(NodeSummary node, String name) {
-        submit(new Command.RenameNode(node.id(), new NodeName(name)));
+        submit(new RenameNode(node.id(), new NodeName(name)));
         CompletableFuture<NodeConfig> seen = new CompletableFuture<>();
         ConfigWatch watch = fabric.configs().watch(node.id(), seen::complete);
         assertEquals(name, seen.join().name().text());
@@ -64,7 +66,7 @@ final class ConfigWatchTest extends InMemoryFabricTestBase {
         watch(tenantNode);
         NodeSummary foreign = joinTenant("globex", "globex-1");
         renameAndObserve(foreign, "globex-2");
-        submit(new Command.RenameNode(tenantNode.id(), new NodeName("acme-2")));
+        submit(new RenameNode(tenantNode.id(), new NodeName("acme-2")));
         assertEquals("acme-2", received.take().name().text());
     }
 
@@ -117,14 +119,14 @@ final class ConfigWatchTest extends InMemoryFabricTestBase {
     @Test
     void endsWhenNodeIsRemoved() throws InterruptedException {
         ConfigWatch watch = watch(box);
-        submit(new Command.RemoveNode(box.id(), "returned"));
+        submit(new RemoveNode(box.id(), "returned"));
         assertRejected(Reason.NODE_UNKNOWN, "removed", watch.ended());
     }
 
     @Test
     void endsWhenNodeIsQuarantined() throws InterruptedException {
         ConfigWatch watch = watch(box);
-        submit(new Command.QuarantineNode(box.id(), "suspicious"));
+        submit(new QuarantineNode(box.id(), "suspicious"));
         assertRejected(Reason.NODE_WRONG_STATE, "quarantined", watch.ended());
     }
 

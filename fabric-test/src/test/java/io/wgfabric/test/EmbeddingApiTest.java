@@ -26,6 +26,10 @@ import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.identity.IdentityCommands.RemoveUser;
+import io.wgfabric.core.internal.nodes.NodeCommands.ReleaseNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.RenameNode;
 import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
 import io.wgfabric.protocol.internal.access.FilterRule;
 import io.wgfabric.protocol.internal.codec.Json;
@@ -159,9 +163,9 @@ class EmbeddingApiTest {
                 List.of(new ChangeEvent.TokenUsed(token.token().id(), nodeId), new ChangeEvent.NodeJoined(nodeId)),
                 pending.join().events());
 
-        submit(new Command.RenameNode(nodeId, new NodeName("box-2")));
-        submit(new Command.ReleaseNode(NodeId.of(7)));
-        submit(new Command.RemoveNode(nodeId, "returned"));
+        submit(new RenameNode(nodeId, new NodeName("box-2")));
+        submit(new ReleaseNode(NodeId.of(7)));
+        submit(new RemoveNode(nodeId, "returned"));
         EventBatch last = fabric.audit().changesAfter(pending.join().next()).join();
         assertEquals(List.of(new ChangeEvent.NodeChanged(nodeId), new ChangeEvent.NodeRemoved(nodeId)), last.events());
 
@@ -198,7 +202,7 @@ class EmbeddingApiTest {
         IntStream.range(0, count).forEach(number -> new TestPeer("box-" + number).join(fabric, token));
         AuditLogCursor cursor =
                 fabric.audit().changesAfter(AuditLogCursor.START).join().next();
-        submit(new Command.RemoveUser(
+        submit(new RemoveUser(
                 fabric.fabric().view().users().iterator().next().id(), false));
         return fabric.audit().changesAfter(cursor).join();
     }
@@ -206,7 +210,7 @@ class EmbeddingApiTest {
     @Test
     void expiredCursorReportsMissedEvents() {
         IntStream.range(0, ClusterLimits.MAX_AUDIT_ENTRIES)
-                .forEach(number -> submit(new Command.ReleaseNode(NodeId.of(7))));
+                .forEach(number -> submit(new ReleaseNode(NodeId.of(7))));
         EventBatch changes = fabric.audit().changesAfter(AuditLogCursor.START).join();
         assertTrue(changes.missed());
         issueToken("acme");
@@ -226,7 +230,7 @@ class EmbeddingApiTest {
                 CommandRejection.Reason.NOT_ALLOWED, rejectionReason(new TestPeer("box-1"), fabric, unpaid.text()));
         assertThrows(CompletionException.class, () -> issueToken("unpaid"));
         NodeId nodeId = new TestPeer("box-2").join(fabric, paid).id();
-        Throwable failure = assertThrows(CompletionException.class, () -> submit(new Command.RemoveNode(nodeId, "no")))
+        Throwable failure = assertThrows(CompletionException.class, () -> submit(new RemoveNode(nodeId, "no")))
                 .getCause();
         assertFalse(assertInstanceOf(UnavailableException.class, failure).isInDoubt());
         assertEquals(
@@ -235,7 +239,7 @@ class EmbeddingApiTest {
         assertTrue(fabric.rejections().pendingCount() > 0);
 
         Actor sameNameActor = Actor.application(nodeId.text());
-        Command remove = new Command.RemoveNode(nodeId, "no");
+        Command remove = new RemoveNode(nodeId, "no");
         assertThrows(
                 CompletionException.class, () -> await(fabric.fabric().submit(sameNameActor, newRequestId(), remove)));
     }

@@ -20,11 +20,13 @@ import io.wgfabric.api.node.NodeSummary;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.NodeConfig;
 import io.wgfabric.core.internal.command.Command;
-import io.wgfabric.core.internal.command.InternalCommand;
+import io.wgfabric.core.internal.keys.ClusterKeyring;
+import io.wgfabric.core.internal.keys.KeyCommands.ActivateSigningKey;
+import io.wgfabric.core.internal.keys.SigningKeyRotation;
 import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
-import io.wgfabric.core.internal.manager.ClusterKeyring;
-import io.wgfabric.core.internal.manager.SigningKeyRotation;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
+import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
+import io.wgfabric.core.internal.routes.RouteCommands.SetHub;
 import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
 import io.wgfabric.protocol.internal.FeatureLevels;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
@@ -114,8 +116,8 @@ abstract class InMemoryFabricTestBase {
 
     final NodeSummary joinHub() {
         NodeSummary hub = joinAgent("hub", "192.0.2.1");
-        submit(new InternalCommand.AdvertiseRoutes(hub.id(), List.of(POOL)));
-        submit(new Command.SetHub(hub.id(), true));
+        submit(new AdvertiseRoutes(hub.id(), List.of(POOL)));
+        submit(new SetHub(hub.id(), true));
         return hub;
     }
 
@@ -139,7 +141,7 @@ abstract class InMemoryFabricTestBase {
     /** Replaces the first generation of a signing key with the second, which is not yet the only trusted one. */
     final void rotate(SigningKeyType key) {
         await(new SigningKeyRotation(replica, keyring, view -> sealingKey, clock).rotate(SHOP, newRequestId(), key));
-        submit(new InternalCommand.ActivateSigningKey(key, 2));
+        submit(new ActivateSigningKey(key, 2));
     }
 
     /** Halts the replica by committing an entry that it cannot decode. */

@@ -6,13 +6,13 @@ import io.wgfabric.api.CommandRejection.Reason;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.AddressStatus;
 import io.wgfabric.api.net.AddressStatus.State;
+import io.wgfabric.api.net.AddressStatus;
 import io.wgfabric.api.net.PoolUsage;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.NodeSummary;
 import io.wgfabric.core.Ipam;
-import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -42,7 +42,7 @@ final class IpamTest extends InMemoryFabricTestBase {
         assertEquals(List.of(), await(ipam.reservations()));
         assertRejected(Reason.ADDRESS_TAKEN, "remove the node", ipam.release(SHOP, newRequestId(), ADDRESS));
 
-        submit(new Command.RemoveNode(db.id(), "retired"));
+        submit(new RemoveNode(db.id(), "retired"));
         assertEquals(State.COOLDOWN, await(ipam.status(ADDRESS)).state());
         assertEquals(
                 State.FREE, await(ipam.release(SHOP, newRequestId(), ADDRESS)).state());

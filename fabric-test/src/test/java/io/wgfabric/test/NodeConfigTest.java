@@ -19,12 +19,19 @@ import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodeSummary;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.core.NodeConfig;
-import io.wgfabric.core.internal.command.Command;
-import io.wgfabric.core.internal.command.InternalCommand;
-import io.wgfabric.core.internal.manager.PresharedKeyIssuer;
+import io.wgfabric.core.internal.devices.DeviceMessages.SetGatewaysRequest;
+import io.wgfabric.core.internal.devices.DeviceService;
+import io.wgfabric.core.internal.keys.KeyCommands.RotateNodeKey;
+import io.wgfabric.core.internal.mesh.MeshCommands.SetMeshSettings;
+import io.wgfabric.core.internal.mesh.PresharedKeyIssuer;
+import io.wgfabric.core.internal.nodes.NodeCommands.ApproveNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.QuarantineNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.UpdateNode;
+import io.wgfabric.core.internal.policy.PolicyCommands.SetPolicy;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
-import io.wgfabric.core.internal.service.AgentlessDeviceMessages.SetGatewaysRequest;
-import io.wgfabric.core.internal.service.AgentlessDeviceService;
+import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
+import io.wgfabric.core.internal.routes.RouteCommands.ApproveRoutes;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -50,8 +57,8 @@ final class NodeConfigTest extends InMemoryFabricTestBase {
     }
 
     private void approveRoute(NodeSummary router, String subnet) {
-        submit(new InternalCommand.AdvertiseRoutes(router.id(), List.of(Prefix.parse(subnet))));
-        submit(new Command.ApproveRoutes(router.id(), List.of(Prefix.parse(subnet))));
+        submit(new AdvertiseRoutes(router.id(), List.of(Prefix.parse(subnet))));
+        submit(new ApproveRoutes(router.id(), List.of(Prefix.parse(subnet))));
     }
 
     @Test
@@ -64,18 +71,18 @@ final class NodeConfigTest extends InMemoryFabricTestBase {
                         fabric,
                         await(fabric.tokens().issue(SHOP, newRequestId(), spec)).text());
         assertRejected(Reason.NODE_WRONG_STATE, "pending", fabric.configs().get(box.id()));
-        submit(new Command.ApproveNode(box.id()));
+        submit(new ApproveNode(box.id()));
         assertEquals(box.addresses(), config(box).addresses());
-        submit(new Command.QuarantineNode(box.id(), "suspicious"));
+        submit(new QuarantineNode(box.id(), "suspicious"));
         assertRejected(Reason.NODE_WRONG_STATE, "quarantined", fabric.configs().get(box.id()));
-        submit(new Command.RemoveNode(box.id(), "returned"));
+        submit(new RemoveNode(box.id(), "returned"));
         assertRejected(Reason.NODE_UNKNOWN, "box was removed", fabric.configs().get(box.id()));
     }
 
     @Test
     void deviceHasNoConfiguration() {
         joinHub();
-        var devices = new AgentlessDeviceService(
+        var devices = new DeviceService(
                 replica, keyring, fabric.rejections(), new NodePresenceTracker(clock), view -> sealingKey);
         await(devices.setGateways(
                 SHOP, newRequestId(), new SetGatewaysRequest(List.of("hub"), null, null, null, null)));
@@ -105,7 +112,7 @@ final class NodeConfigTest extends InMemoryFabricTestBase {
         NodeSummary router = join("router", "192.0.2.4");
         approveRoute(router, "192.168.7.0/24");
         approveRoute(join("exit", "192.0.2.5"), "0.0.0.0/0");
-        submit(new Command.QuarantineNode(join("bad", "192.0.2.6").id(), "suspicious"));
+        submit(new QuarantineNode(join("bad", "192.0.2.6").id(), "suspicious"));
 
         assertEquals(
                 Map.of(
@@ -125,7 +132,7 @@ final class NodeConfigTest extends InMemoryFabricTestBase {
         NodeSummary hub = joinHub();
         NodeSummary box = join("box");
         join("other", "192.0.2.3");
-        submit(new Command.SetMeshSettings(new MeshSettings(Topology.HUB, null)));
+        submit(new SetMeshSettings(new MeshSettings(Topology.HUB, null)));
 
         NodeConfig config = config(box);
         assertEquals("""
@@ -149,7 +156,7 @@ final class NodeConfigTest extends InMemoryFabricTestBase {
     @Test
     void refusesWgQuickUnderAccessPolicy() {
         NodeSummary box = join("box");
-        submit(new Command.SetPolicy(new AccessPolicy(null, List.of(), null)));
+        submit(new SetPolicy(new AccessPolicy(null, List.of(), null)));
         assertNoWgQuick(Reason.NODE_WRONG_STATE, "access policy", box);
     }
 
@@ -170,7 +177,7 @@ final class NodeConfigTest extends InMemoryFabricTestBase {
     void refusesWgQuickDuringKeyRotation() {
         NodeSummary box = join("box");
         NodeSummary other = joinAgent("other", "192.0.2.2");
-        submit(new Command.RotateNodeKey(other.id()));
+        submit(new RotateNodeKey(other.id()));
         assertNoWgQuick(Reason.ROTATION_WRONG_PHASE, "key rotation", box);
     }
 
@@ -184,14 +191,14 @@ final class NodeConfigTest extends InMemoryFabricTestBase {
         NodeEndpoints fixed = NodeEndpoints.fixedAt(List.of(), 51820);
         assertThrows(IllegalArgumentException.class, () -> joinRequest("token", fixed));
         var update =
-                new InternalCommand.UpdateNode(joinAgent("box", "192.0.2.2").id(), fixed, null);
+                new UpdateNode(joinAgent("box", "192.0.2.2").id(), fixed, null);
         var rejected = assertThrows(CommandRejectedException.class, () -> submit(update));
         assertTrue(rejected.rejection().message().contains("cannot switch"), rejected::getMessage);
     }
 
     @Test
     void refusesKeyRotationOfPlainNode() {
-        var rotate = new Command.RotateNodeKey(join("box").id());
+        var rotate = new RotateNodeKey(join("box").id());
         var rejected = assertThrows(CommandRejectedException.class, () -> submit(rotate));
         assertTrue(rejected.rejection().message().contains("plain WireGuard"), rejected::getMessage);
     }

@@ -21,10 +21,16 @@ import io.wgfabric.api.internal.state.ProviderAccount;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.command.Command;
-import io.wgfabric.core.internal.command.InternalCommand;
-import io.wgfabric.core.internal.manager.IdentityProviderStore;
+import io.wgfabric.core.internal.identity.EnrollmentService;
+import io.wgfabric.core.internal.identity.IdentityCommands.EnrollNode;
+import io.wgfabric.core.internal.identity.IdentityCommands.RecheckUsers;
+import io.wgfabric.core.internal.identity.IdentityCommands.SetIdentityProvider;
+import io.wgfabric.core.internal.identity.IdentityCommands.SetJoinRules;
+import io.wgfabric.core.internal.identity.IdentityCommands.SignInUser;
+import io.wgfabric.core.internal.identity.IdentityCommands.UserCheck;
+import io.wgfabric.core.internal.identity.IdentityProviderStore;
+import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
 import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
-import io.wgfabric.core.internal.service.EnrollmentService;
 import io.wgfabric.peer.FabricPeer;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.AtomicFiles;
@@ -99,7 +105,7 @@ final class PeerIdentityTest extends ClusterTestBase {
     }
 
     private void setRule(@Nullable String keys) {
-        submit(new Command.SetJoinRules(List.of(
+        submit(new SetJoinRules(List.of(
                 new JoinRule("ci", ISSUER, "fabric", Map.of("sub", "ci"), new TreeSet<>(Set.of("ci")), keys, null))));
     }
 
@@ -141,7 +147,7 @@ final class PeerIdentityTest extends ClusterTestBase {
         assertStartFails(MessageCode.JWT_REPLAYED.with().toString(), workload(data.resolveSibling("replay")));
 
         writeJwt("ci");
-        submit(new Command.RemoveNode(web.id(), "compromised"));
+        submit(new RemoveNode(web.id(), "compromised"));
         await().until(web::isClosed);
         assertEquals(Optional.empty(), node("web"));
     }
@@ -159,7 +165,7 @@ final class PeerIdentityTest extends ClusterTestBase {
         List<Prefix> routes = List.of(Prefix.parse("192.168.7.0/24"));
         new LocalNodeStore(data).saveDnsEnabled(false);
         settings.saveAdvertisedRoutes(routes);
-        submit(new Command.RemoveNode(first, OFFLINE));
+        submit(new RemoveNode(first, OFFLINE));
         read.assertFails(SocketException.class);
         awaitProblem(web, ".*removed.*");
         writeJwt("ci");
@@ -170,7 +176,7 @@ final class PeerIdentityTest extends ClusterTestBase {
         var connection = new Connection(db.connect("web", 8080), listener.accept());
         assertEquals(db.id(), web.caller(connection.server()).orElseThrow().id());
 
-        submit(new Command.RemoveNode(web.id(), OFFLINE));
+        submit(new RemoveNode(web.id(), OFFLINE));
         await().until(() -> !new LocalNodeStore(data).hasJoined());
         web.close();
         assertFalse(Files.exists(data));
@@ -180,7 +186,7 @@ final class PeerIdentityTest extends ClusterTestBase {
     void expiredPeerSaysWhyAndRecovers() throws IOException {
         var staff = new TreeSet<>(Set.of("staff"));
         var nodes = new IdentityProvider.UserNodes(staff, 1, Duration.ofDays(30), false, true);
-        submit(new Command.SetIdentityProvider(new IdentityProvider(
+        submit(new SetIdentityProvider(new IdentityProvider(
                 ISSUER,
                 "fabric",
                 List.of("openid"),
@@ -193,14 +199,14 @@ final class PeerIdentityTest extends ClusterTestBase {
                 null,
                 nodes)));
         Actor alice = Actor.user(new Actor.User(ISSUER, "1", "alice", null), "127.0.0.1");
-        var signIn = new InternalCommand.SignInUser(
+        var signIn = new SignInUser(
                 alice.id(),
                 staff,
                 new IdentityProviderStore(manager().fabric(), manager().keyring())
                         .sealRefreshToken(alice.id(), "refresh"),
                 true);
         submit(alice, signIn);
-        submit(alice, new InternalCommand.EnrollNode(TokenId.of(1), NodeRole.PEER));
+        submit(alice, new EnrollNode(TokenId.of(1), NodeRole.PEER));
         String token = new EnrollmentService(manager().fabric(), manager().keyring()).sign(TokenId.of(1));
         FabricPeer laptop =
                 fabric.addPeer(FabricPeer.builder(data).name("laptop").token(token));
@@ -211,7 +217,7 @@ final class PeerIdentityTest extends ClusterTestBase {
 
         ProviderAccount account = Objects.requireNonNull(
                 manager().fabric().view().user(alice.id()).orElseThrow().account());
-        submit(new InternalCommand.RecheckUsers(List.of(new InternalCommand.UserCheck(
+        submit(new RecheckUsers(List.of(new UserCheck(
                 alice.id(), account.signInRevision(), ProviderAccount.CheckResult.REFUSED, null, null))));
         awaitProblem(laptop, "the node has expired .*alice.*'fabric peer login'");
         await().until(() -> !agent.isTunnelUp());

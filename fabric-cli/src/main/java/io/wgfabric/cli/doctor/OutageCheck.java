@@ -4,7 +4,7 @@ import io.wgfabric.cli.doctor.DiagnosticResult.Severity;
 import io.wgfabric.cli.doctor.ManagerHealthChecks.ManagerReport;
 import io.wgfabric.manager.client.FabricClientException;
 import io.wgfabric.manager.internal.client.RestFabricClient;
-import io.wgfabric.manager.internal.rest.outages.OutageDetector;
+import io.wgfabric.manager.internal.nodes.OutageDetector;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import java.util.List;
 

@@ -14,8 +14,8 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.cli.CapturedCliResult;
-import io.wgfabric.core.internal.command.InternalCommand;
-import io.wgfabric.core.internal.state.AgentlessDeviceHandler;
+import io.wgfabric.core.internal.devices.DeviceHandler;
+import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
 import io.wgfabric.manager.internal.server.ManagerServer;
 import io.wgfabric.manager.internal.server.TestCluster;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
@@ -61,7 +61,7 @@ class ImportCommandTest {
         List<Prefix> hub =
                 manager.fabric().view().cluster().orElseThrow().pools().subList(0, 1);
         TestCluster.submit(
-                manager, new InternalCommand.AdvertiseRoutes(gateway.identity().node(), hub));
+                manager, new AdvertiseRoutes(gateway.identity().node(), hub));
     }
 
     @AfterAll
@@ -262,7 +262,7 @@ class ImportCommandTest {
         FabricStateView view = manager.fabric().view();
         // A peer that has only routes is given addresses from the cluster's own two pools.
         List<Prefix> ownPools = view.cluster().orElseThrow().pools().subList(0, 2);
-        boolean psk = view.sealedSecret(AgentlessDeviceHandler.pskSecretName(device.id()))
+        boolean psk = view.sealedSecret(DeviceHandler.pskSecretName(device.id()))
                 .isPresent();
         int keepalive = Objects.requireNonNullElse(device.routing().tunnel(), DeviceTunnelOptions.DEFAULT)
                 .keepaliveSeconds();

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.cli.ApiResponseFixtures;
 import io.wgfabric.cli.CapturedCliResult;
-import io.wgfabric.cli.admin.NodeCommand;
+import io.wgfabric.cli.nodes.NodeCommand;
 import io.wgfabric.manager.client.model.NodeInfo;
 import io.wgfabric.manager.internal.server.ClusterTestBase;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.wgfabric.javalin.internal;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.http.RestRequest;
-import io.wgfabric.manager.internal.rest.watch.FairConnectionLimiter;
+import io.wgfabric.manager.internal.configs.FairConnectionLimiter;
 import io.wgfabric.manager.internal.storage.ReverseProxySettings;
 import io.wgfabric.protocol.internal.ratelimit.ClientIpNormalizer;
 import io.wgfabric.protocol.internal.ratelimit.PerIpQuota;

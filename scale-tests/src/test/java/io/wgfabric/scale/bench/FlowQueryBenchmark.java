@@ -21,7 +21,8 @@ import io.wgfabric.api.policy.FlowQuery;
 import io.wgfabric.api.policy.FlowResult;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.command.Command;
-import io.wgfabric.core.internal.command.InternalCommand;
+import io.wgfabric.core.internal.mesh.MeshCommands.SetMeshSettings;
+import io.wgfabric.core.internal.nodes.NodeCommands.JoinNode;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
 import io.wgfabric.manager.internal.flows.FlowStore;
@@ -95,7 +96,7 @@ public final class FlowQueryBenchmark {
 
     static List<Node> joinNodes(DefaultEmbeddedFabric cluster, CreateTokenRequest.Builder grants) {
         FabricStateReplica fabric = cluster.fabric();
-        submit(fabric, new Command.SetMeshSettings(MeshSettings.DEFAULT.withFlowLogs(true)));
+        submit(fabric, new SetMeshSettings(MeshSettings.DEFAULT.withFlowLogs(true)));
         TokenId token = cluster.tokens()
                 .issue(ACTOR, new RequestId("token"), grants.unlimited().build())
                 .toCompletableFuture()
@@ -107,7 +108,7 @@ public final class FlowQueryBenchmark {
                     PublicKey.of(SecretCipher.generateKey()), PublicKey.of(SecretCipher.generateKey()));
             submit(
                     fabric,
-                    new InternalCommand.JoinNode(
+                    new JoinNode(
                             token,
                             NodeId.of(i),
                             NodeRole.PEER,

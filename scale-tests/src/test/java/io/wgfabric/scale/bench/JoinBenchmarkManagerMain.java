@@ -7,8 +7,8 @@ import io.wgfabric.api.internal.state.MeshSettings;
 import io.wgfabric.api.internal.state.Topology;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
+import io.wgfabric.core.internal.mesh.MeshCommands.SetMeshSettings;
 import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
 import io.wgfabric.manager.EmbeddedManager;
 import io.wgfabric.manager.http.JdkHttpServerAdapter;
@@ -73,7 +73,7 @@ public final class JoinBenchmarkManagerMain implements BenchmarkRpcServer.LogBac
                 .text();
         MeshSettings policy = new MeshSettings(Topology.parse(System.getProperty("bench.topology", "hub")), null);
         fabric.fabric()
-                .submit(ACTOR, new RequestId("topology"), new Command.SetMeshSettings(policy))
+                .submit(ACTOR, new RequestId("topology"), new SetMeshSettings(policy))
                 .toCompletableFuture()
                 .join()
                 .orThrow();

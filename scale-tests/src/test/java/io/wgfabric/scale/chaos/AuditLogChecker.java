@@ -3,7 +3,7 @@ package io.wgfabric.scale.chaos;
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.internal.state.model.AuditLogHashChain;
+import io.wgfabric.core.internal.audit.AuditLogHashChain;
 import io.wgfabric.manager.client.model.AuditEntryInfo;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.scale.chaos.ChaosHistoryRecorder.ExpectedAuditEntry;

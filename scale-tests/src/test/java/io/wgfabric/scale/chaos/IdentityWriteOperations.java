@@ -8,8 +8,8 @@ import io.wgfabric.scale.chaos.ChaosWriteOperations.JoinNode;
 import io.wgfabric.scale.chaos.RetryingApiClient.ApiRequest;
 import io.wgfabric.scale.chaos.RetryingApiClient.ApiResponse;
 import io.wgfabric.scale.history.RecordedOperation;
-import io.wgfabric.scale.history.UserLinearizabilityModel;
 import io.wgfabric.scale.history.UserLinearizabilityModel.Action;
+import io.wgfabric.scale.history.UserLinearizabilityModel;
 import java.util.List;
 import java.util.Map;
 

@@ -3,7 +3,7 @@ package io.wgfabric.lab;
 import static io.wgfabric.simulation.internal.machine.ExternalCommandRunner.args;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.wgfabric.manager.internal.rest.auth.WebUiSessionStore;
+import io.wgfabric.manager.internal.identity.WebUiSessionStore;
 import io.wgfabric.manager.internal.rest.messages.ApiResponses.SignInLink;
 import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
@@ -15,8 +15,8 @@ import io.wgfabric.simulation.internal.machine.ExternalCommandRunner;
 import io.wgfabric.simulation.internal.machine.JavaCommandLineBuilder;
 import io.wgfabric.simulation.internal.machine.TestFileUtils;
 import java.io.IOException;
-import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.lang.System.Logger;
 import java.net.InetSocketAddress;
 import java.net.StandardProtocolFamily;
 import java.net.URI;

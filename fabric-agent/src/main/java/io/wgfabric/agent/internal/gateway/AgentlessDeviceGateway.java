@@ -23,21 +23,21 @@ import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.protocol.internal.crypto.PresharedKey;
 import io.wgfabric.protocol.internal.crypto.PrivateKey;
-import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.node.LocalNodeStore;
 import io.wgfabric.protocol.internal.storage.IdentityStore;
 import io.wgfabric.protocol.internal.storage.NodeDataDirectory;
 import io.wgfabric.protocol.internal.storage.NodeDataFileName;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
-import io.wgfabric.protocol.internal.wire.AgentlessDeviceStatus;
 import io.wgfabric.protocol.internal.wire.DeviceKey;
+import io.wgfabric.protocol.internal.wire.DeviceStatus;
 import io.wgfabric.protocol.internal.wire.GatewayKeys;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import io.wgfabric.protocol.internal.wire.HeartbeatResponse.DeviceEndpoint;
 import java.io.IOException;
-import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.lang.System.Logger;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -388,7 +388,7 @@ public final class AgentlessDeviceGateway {
      * Returns the tunnel status of agentless clients (devices). The result goes into the next heartbeat. Devices with a
      * new handshake come first. Called on the reporter thread.
      */
-    public List<AgentlessDeviceStatus> report() {
+    public List<DeviceStatus> report() {
         Map<NodeId, ObservedPeerState> connected = connectedDevices;
         lastReports.entrySet().removeIf(device -> {
             ObservedPeerState entry = connected.get(device.getKey());
@@ -401,11 +401,11 @@ public final class AgentlessDeviceGateway {
                         .sequence()))
                 .limit(Heartbeat.ForwardingReport.MAX_DEVICES)
                 .toList();
-        List<AgentlessDeviceStatus> reports = new ArrayList<>();
+        List<DeviceStatus> reports = new ArrayList<>();
         for (Map.Entry<NodeId, ObservedPeerState> device : due) {
             ObservedPeerState entry = device.getValue();
             lastReports.put(device.getKey(), new LastReport(entry.lastHandshake(), ++sequence));
-            reports.add(new AgentlessDeviceStatus(
+            reports.add(new DeviceStatus(
                     device.getKey(),
                     Objects.requireNonNull(entry.endpoint()),
                     Duration.between(entry.lastHandshake(), clock.instant()).toMillis(),

@@ -17,6 +17,10 @@ import io.wgfabric.cli.RootCommand;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.crypto.OperatorCredential;
+import io.wgfabric.core.internal.identity.IdentityCommands.CreateOperator;
+import io.wgfabric.core.internal.identity.IdentityCommands.RevokeOperator;
+import io.wgfabric.core.internal.ipam.IpamCommands.ReserveAddress;
+import io.wgfabric.core.internal.nodes.NodeCommands.ReleaseNode;
 import io.wgfabric.manager.internal.storage.DataDirectory;
 import io.wgfabric.manager.internal.storage.OperatorCredentialFile;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
@@ -131,7 +135,7 @@ class AuditLogTailTest extends ClusterTestBase {
         ManagerServer second = cluster.joinManager("m2", first);
         OperatorCredential credential = OperatorCredential.generate();
         Operator viewer = new Operator(credential.id(), "second", OperatorRole.VIEWER, credential.hash());
-        submit(first, new Command.CreateOperator(viewer));
+        submit(first, new CreateOperator(viewer));
         List<RunningCommand> followers = new ArrayList<>();
         try {
             for (ManagerServer server : List.of(first, second)) {
@@ -145,7 +149,7 @@ class AuditLogTailTest extends ClusterTestBase {
                 await().atMost(TIMEOUT).until(() -> !follower.entryNumbers().isEmpty());
             }
 
-            submit(first, new Command.RevokeOperator(credential.id()));
+            submit(first, new RevokeOperator(credential.id()));
 
             for (RunningCommand follower : followers) {
                 await().atMost(TIMEOUT).until(follower.exit::isDone);
@@ -169,7 +173,7 @@ class AuditLogTailTest extends ClusterTestBase {
         };
         List<Long> numbers = new ArrayList<>();
         for (int i = 0; i < 2; i++) {
-            submit(server, new Command.ReserveAddress(Address.parse("10.0.7." + (i + 1)), new NodeName("n" + i)));
+            submit(server, new ReserveAddress(Address.parse("10.0.7." + (i + 1)), new NodeName("n" + i)));
             long lastEntryNumber = lastEntryNumber(server);
             RunningCommand running = run(export);
             try {
@@ -194,7 +198,7 @@ class AuditLogTailTest extends ClusterTestBase {
         int overflow = 50;
         List<CompletableFuture<CommandOutcome>> outcomes = new ArrayList<>();
         for (int i = 0; i < ClusterLimits.MAX_AUDIT_ENTRIES + overflow; i++) {
-            outcomes.add(submitAsync(server, new Command.ReleaseNode(NodeId.of(7))));
+            outcomes.add(submitAsync(server, new ReleaseNode(NodeId.of(7))));
         }
         outcomes.forEach(CompletableFuture::join);
         List<AuditEntry> retained = view(server).audit();

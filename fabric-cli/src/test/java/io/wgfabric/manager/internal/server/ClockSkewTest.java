@@ -14,12 +14,14 @@ import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.cli.CapturedCliResult;
+import io.wgfabric.core.internal.audit.AuditCommands.RecordRejection;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
-import io.wgfabric.core.internal.command.InternalCommand;
+import io.wgfabric.core.internal.keys.ClusterKeyring;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.core.internal.log.RaftRole;
-import io.wgfabric.core.internal.manager.ClusterKeyring;
+import io.wgfabric.core.internal.nodes.NodeCommands.QuarantineNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.UpdateNode;
 import io.wgfabric.core.internal.presence.ClusterClock;
 import io.wgfabric.javalin.internal.RestServer;
 import io.wgfabric.manager.internal.storage.DataDirectory;
@@ -112,14 +114,14 @@ class ClockSkewTest extends ClusterTestBase {
         ManagerServer third = cluster.join("m3", TestCluster.issueToken(first, NodeRole.MGMT, 0), environment(clock));
         NodeId peer = TestPeer.join(root.resolve("p1"), TestCluster.issueToken(first, NodeRole.PEER, 0))
                 .id();
-        submit(first, "cut", new Command.QuarantineNode(peer, "lost", Duration.ofHours(2)))
+        submit(first, "cut", new QuarantineNode(peer, "lost", Duration.ofHours(2)))
                 .orThrow();
         Instant quarantineEnd = view(first).node(peer).orElseThrow().status().until();
         await().atMost(TIMEOUT).until(() -> third.fabric().clock().clusterTime().isPresent());
 
         for (Duration skew : SKEWS) {
             clock.offset = skew;
-            Command command = new InternalCommand.UpdateNode(
+            Command command = new UpdateNode(
                     peer, view(first).node(peer).orElseThrow().endpoints(), null);
             CommandOutcome outcome = submit(third, "jumped" + skew, command);
             assertEquals(
@@ -151,7 +153,7 @@ class ClockSkewTest extends ClusterTestBase {
         await().atMost(TIMEOUT)
                 .ignoreExceptions()
                 .until(() -> notBefore(nodeDirectory).isAfter(Instant.now()));
-        submit(first, "meanwhile", new InternalCommand.RecordRejection("test", CommandRejection.Reason.INVALID, 1))
+        submit(first, "meanwhile", new RecordRejection("test", CommandRejection.Reason.INVALID, 1))
                 .orThrow();
         assertUnaffected(view(first), peer, quarantineEnd);
 
@@ -206,7 +208,7 @@ class ClockSkewTest extends ClusterTestBase {
         ManagerServer manager = cluster.init("m1", environment(clock));
         TestCluster.issueToken(manager, NodeRole.PEER, 1);
         clock.offset = Duration.ofDays(2);
-        submit(manager, "ahead", new InternalCommand.RecordRejection("test", CommandRejection.Reason.INVALID, 1))
+        submit(manager, "ahead", new RecordRejection("test", CommandRejection.Reason.INVALID, 1))
                 .orThrow();
         clock.offset = Duration.ZERO;
         assertEquals("expired", runCli("token", "list").at("/0/state").asString());

@@ -15,11 +15,11 @@ import io.wgfabric.api.security.Actor;
 import io.wgfabric.cli.CapturedCliResult;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
-import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.core.internal.log.RaftLogMetricsListener;
 import io.wgfabric.core.internal.log.ReplicatedLogException;
+import io.wgfabric.core.internal.managers.ManagerCommands.RaiseFeatureLevel;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
-import io.wgfabric.core.internal.state.model.CommandEnvelope;
+import io.wgfabric.core.internal.state.CommandEnvelope;
 import io.wgfabric.jgroups.internal.raft.Proposal;
 import io.wgfabric.jgroups.internal.storage.DurableLog;
 import io.wgfabric.manager.internal.storage.DataDirectory;
@@ -147,7 +147,7 @@ class FeatureLevelUpgradeTest extends ClusterTestBase {
                 raft, owner.cluster().text(), owner.node().text(), () -> RaftLogMetricsListener.NONE, failure -> {});
         log.prepareForWriting();
         try {
-            Command command = new InternalCommand.RaiseFeatureLevel(3);
+            Command command = new RaiseFeatureLevel(3);
             byte[] known = StateCodec.encode(new CommandEnvelope(
                     Instant.EPOCH,
                     Instant.EPOCH,

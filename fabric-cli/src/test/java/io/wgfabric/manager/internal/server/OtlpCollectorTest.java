@@ -17,7 +17,7 @@ import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.cli.CapturedCliResult;
 import io.wgfabric.core.AuditLog;
-import io.wgfabric.core.internal.command.InternalCommand;
+import io.wgfabric.core.internal.audit.AuditCommands.RecordRejection;
 import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
 import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
 import io.wgfabric.manager.client.FabricClient;
@@ -173,7 +173,7 @@ class OtlpCollectorTest {
                 exporter.start();
                 await().until(() -> Files.exists(root.resolve("cursor")));
             }
-            var routine = new InternalCommand.RecordRejection("any", CommandRejection.Reason.NOT_ALLOWED, 1);
+            var routine = new RecordRejection("any", CommandRejection.Reason.NOT_ALLOWED, 1);
             for (int i = 0; i < ClusterLimits.MAX_ROUTINE_AUDIT_ENTRIES + 5; i++) {
                 embedded.fabric()
                         .submit(Actor.system("test"), TestCluster.newRequestId(), routine)

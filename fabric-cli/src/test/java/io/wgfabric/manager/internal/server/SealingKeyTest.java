@@ -13,7 +13,7 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.cli.CapturedCliResult;
-import io.wgfabric.core.internal.manager.SealingKeyRotation;
+import io.wgfabric.core.internal.keys.SealingKeyRotation;
 import io.wgfabric.manager.internal.storage.PassphraseProvider;
 import io.wgfabric.manager.internal.storage.SealingKeyFile;
 import io.wgfabric.manager.internal.storage.ServerSettings;

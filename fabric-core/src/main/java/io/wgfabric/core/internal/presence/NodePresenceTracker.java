@@ -7,11 +7,11 @@ import io.wgfabric.api.node.TrafficStats;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.core.internal.presence.PresenceGossip.HeartbeatEntry;
 import io.wgfabric.core.internal.presence.PresenceGossip.TunnelReportEntry;
-import io.wgfabric.protocol.internal.wire.AgentlessDeviceStatus;
+import io.wgfabric.protocol.internal.wire.DeviceStatus;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import io.wgfabric.protocol.internal.wire.Lease;
-import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.lang.System.Logger;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -125,7 +125,7 @@ public final class NodePresenceTracker {
     }
 
     /** A device's latest WireGuard handshake with any gateway, and when it was reported. */
-    public record DeviceSession(NodeId gateway, Instant at, AgentlessDeviceStatus report) {
+    public record DeviceSession(NodeId gateway, Instant at, DeviceStatus report) {
         /** The lifetime of a WireGuard session (REJECT_AFTER_TIME). */
         private static final Duration SESSION_LIFETIME = Duration.ofMinutes(3);
 
@@ -227,7 +227,7 @@ public final class NodePresenceTracker {
         }
         Heartbeat.ForwardingReport carrying = latest.heartbeat().forwarding();
         if (carrying != null) {
-            for (AgentlessDeviceStatus report : carrying.devices()) {
+            for (DeviceStatus report : carrying.devices()) {
                 deviceSessions.merge(
                         report.device(), new DeviceSession(node, latest.at(), report), DeviceSession::newer);
             }

@@ -2,9 +2,9 @@ package io.wgfabric.core.internal.replica;
 
 import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.core.internal.log.ReplicatedLogException;
-import io.wgfabric.core.internal.state.model.FabricState;
-import java.lang.System.Logger;
+import io.wgfabric.core.internal.state.FabricState;
 import java.lang.System.Logger.Level;
+import java.lang.System.Logger;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;

@@ -2,7 +2,7 @@ package io.wgfabric.core.internal.replica;
 
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
-import io.wgfabric.core.internal.state.model.FabricState;
+import io.wgfabric.core.internal.state.FabricState;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;

@@ -2,8 +2,8 @@ package io.wgfabric.core.internal.replica;
 
 import io.wgfabric.api.AuditLogCursor;
 import io.wgfabric.api.CommandRejectedException;
-import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.EventBatch;
 import io.wgfabric.api.UnavailableException;
 import io.wgfabric.api.common.RequestId;
@@ -11,25 +11,27 @@ import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Authorizer;
+import io.wgfabric.core.internal.audit.ChangeFeed;
+import io.wgfabric.core.internal.cluster.ClusterCommands.BootstrapCluster;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
-import io.wgfabric.core.internal.command.Fabric;
-import io.wgfabric.core.internal.command.InternalCommand;
+import io.wgfabric.core.internal.command.StateReplica;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.core.internal.log.ReplicatedLogException;
 import io.wgfabric.core.internal.log.ReplicatedStateMachine;
+import io.wgfabric.core.internal.managers.ManagerCommands.RecoverCluster;
 import io.wgfabric.core.internal.presence.ClusterClock;
+import io.wgfabric.core.internal.state.CommandEnvelope;
 import io.wgfabric.core.internal.state.CommandRegistry;
+import io.wgfabric.core.internal.state.FabricState;
 import io.wgfabric.core.internal.state.FabricStateMachine;
-import io.wgfabric.core.internal.state.model.CommandEnvelope;
-import io.wgfabric.core.internal.state.model.FabricState;
-import io.wgfabric.core.internal.state.model.IdempotencyTable;
+import io.wgfabric.core.internal.state.IdempotencyTable;
 import io.wgfabric.protocol.internal.FeatureLevels;
 import io.wgfabric.protocol.internal.system.MonotonicClock;
-import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.lang.System.Logger;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -61,13 +63,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link Fabric} backed by a {@link ReplicatedLog}. It encodes commands, applies committed entries to an immutable
+ * A {@link StateReplica} backed by a {@link ReplicatedLog}. It encodes commands, applies committed entries to an immutable
  * {@link FabricState} and notifies watchers. Thread-safe.
  *
  * <p>Replicas compare their histories once per second. One that a majority contradicts halts with a
  * {@link ReplicaDivergedException}; see {@link #requireConsistent}.
  */
-public final class FabricStateReplica implements Fabric {
+public final class FabricStateReplica implements StateReplica {
     /** The timeout for commands and linearizable reads. A command that times out may still take effect. */
     public static final Duration TIMEOUT = Duration.ofSeconds(10);
 
@@ -393,8 +395,8 @@ public final class FabricStateReplica implements Fabric {
 
     private byte[] encode(Actor actor, RequestId request, Command command) {
         // The first command of an epoch comes from the only voter, which may not yet know that its clock is a majority.
-        boolean startsEpoch = command instanceof InternalCommand.BootstrapCluster
-                || command instanceof InternalCommand.RecoverCluster;
+        boolean startsEpoch = command instanceof BootstrapCluster
+                || command instanceof RecoverCluster;
         Instant fallback = startsEpoch ? clock.instant() : CommandEnvelope.UNKNOWN_TIME;
         Instant time = clock.clusterTime().orElse(fallback).truncatedTo(ChronoUnit.MILLIS);
         return StateCodec.encode(

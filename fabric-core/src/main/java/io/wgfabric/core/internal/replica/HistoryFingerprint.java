@@ -2,7 +2,7 @@ package io.wgfabric.core.internal.replica;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.core.internal.state.model.FabricState;
+import io.wgfabric.core.internal.state.FabricState;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

@@ -3,9 +3,9 @@ package io.wgfabric.core.internal.replica;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.log.ReplicatedStateMachine;
+import io.wgfabric.core.internal.state.CommandEnvelope;
+import io.wgfabric.core.internal.state.FabricState;
 import io.wgfabric.core.internal.state.FabricStateMachine;
-import io.wgfabric.core.internal.state.model.CommandEnvelope;
-import io.wgfabric.core.internal.state.model.FabricState;
 import java.util.function.Supplier;
 
 /** Rebuilds the state from a stored snapshot and log for inspection, without joining the cluster. Not thread-safe. */

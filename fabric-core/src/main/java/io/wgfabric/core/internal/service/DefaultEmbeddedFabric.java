@@ -22,17 +22,28 @@ import io.wgfabric.core.ServiceRegistry;
 import io.wgfabric.core.Tenant;
 import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.UserDirectory;
+import io.wgfabric.core.internal.audit.DefaultAuditLog;
+import io.wgfabric.core.internal.audit.RejectedRequestAuditor;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
-import io.wgfabric.core.internal.command.Fabric;
+import io.wgfabric.core.internal.command.StateReplica;
+import io.wgfabric.core.internal.configs.DefaultConfigProvider;
+import io.wgfabric.core.internal.configs.NetmapPublisher;
 import io.wgfabric.core.internal.crypto.OperatorCredential;
+import io.wgfabric.core.internal.identity.DefaultUserDirectory;
+import io.wgfabric.core.internal.ipam.DefaultIpam;
+import io.wgfabric.core.internal.keys.ClusterKeyring;
 import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.core.internal.log.ReplicatedLogException;
-import io.wgfabric.core.internal.manager.ClusterKeyring;
-import io.wgfabric.core.internal.manager.NetmapPublisher;
-import io.wgfabric.core.internal.manager.RejectedRequestAuditor;
+import io.wgfabric.core.internal.nodes.DefaultMembership;
+import io.wgfabric.core.internal.nodes.NodeJoinService;
+import io.wgfabric.core.internal.policy.DefaultPolicyStore;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
+import io.wgfabric.core.internal.replica.RequestExecutor;
+import io.wgfabric.core.internal.services.DefaultServiceRegistry;
+import io.wgfabric.core.internal.tenants.DefaultTenant;
+import io.wgfabric.core.internal.tokens.DefaultTokenIssuer;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.crypto.SecretCipher;
 import java.security.SecureRandom;
@@ -124,7 +135,7 @@ public final class DefaultEmbeddedFabric implements EmbeddedFabric {
      * Returns whether the cluster still needs to be created. A quorum must confirm that it does not exist. Retries
      * while members connect.
      */
-    private static boolean needsBootstrap(Fabric fabric) {
+    private static boolean needsBootstrap(StateReplica fabric) {
         long deadline = System.nanoTime() + FabricStateReplica.TIMEOUT.toNanos();
         while (fabric.view().cluster().isEmpty()) {
             try {
@@ -145,7 +156,7 @@ public final class DefaultEmbeddedFabric implements EmbeddedFabric {
         return e.getCause() instanceof RuntimeException cause ? cause : e;
     }
 
-    private static void bootstrap(Fabric fabric, List<Prefix> pools, Bytes sealingKey, InstantSource clock) {
+    private static void bootstrap(StateReplica fabric, List<Prefix> pools, Bytes sealingKey, InstantSource clock) {
         ClusterId cluster = ClusterId.of(new SecureRandom().nextLong());
         OperatorCredential unusedCredential = OperatorCredential.generate();
         Operator admin =

@@ -12,31 +12,31 @@ import org.jspecify.annotations.Nullable;
  * @param message the audit detail if the command was accepted, otherwise the rejection message
  * @param reason null if the command was accepted
  */
-record CommandHandlerResult(
+public record CommandHandlerResult(
         String subject, Message message, @Nullable Reason reason) {
 
     /** Accepts a command whose changes need no further explanation in the audit log. */
-    static CommandHandlerResult accepted(Object subject) {
+    public static CommandHandlerResult accepted(Object subject) {
         return accepted(subject, MessageCode.EMPTY);
     }
 
-    static CommandHandlerResult accepted(Object subject, Message detail) {
+    public static CommandHandlerResult accepted(Object subject, Message detail) {
         return new CommandHandlerResult(subject.toString(), detail, null);
     }
 
-    static CommandHandlerResult accepted(Object subject, MessageCode code, Object... arguments) {
+    public static CommandHandlerResult accepted(Object subject, MessageCode code, Object... arguments) {
         return accepted(subject, code.with(arguments));
     }
 
-    static CommandHandlerResult rejected(Object subject, Reason reason, Message message) {
+    public static CommandHandlerResult rejected(Object subject, Reason reason, Message message) {
         return new CommandHandlerResult(subject.toString(), message, reason);
     }
 
-    static CommandHandlerResult rejected(Object subject, Reason reason, MessageCode code, Object... arguments) {
+    public static CommandHandlerResult rejected(Object subject, Reason reason, MessageCode code, Object... arguments) {
         return rejected(subject, reason, code.with(arguments));
     }
 
-    boolean isRejected() {
+    public boolean isRejected() {
         return reason != null;
     }
 }

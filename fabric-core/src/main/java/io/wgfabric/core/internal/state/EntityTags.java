@@ -8,6 +8,10 @@ import io.wgfabric.api.internal.state.MeshSettings;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.internal.state.PolicyVersion;
 import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.mesh.MeshCommands.SetMeshSettings;
+import io.wgfabric.core.internal.nodes.NodeCommands.TagNode;
+import io.wgfabric.core.internal.policy.PolicyCommands.SetPolicy;
+import io.wgfabric.core.internal.routes.RouteCommands.ApproveRoutes;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -44,21 +48,21 @@ public final class EntityTags {
 
     /** Returns the rejection of a command whose precondition fails, and otherwise null. */
     static @Nullable CommandHandlerResult validate(StateTransaction tx, Command command) {
-        if (command instanceof Command.SetPolicy set) {
+        if (command instanceof SetPolicy set) {
             String version = ofPolicy(tx.requireCluster().policyVersions());
             return compare("policy", set.ifMatch(), version, MessageCode.POLICY_CHANGED.with(version));
         }
-        if (command instanceof Command.SetMeshSettings set) {
+        if (command instanceof SetMeshSettings set) {
             return compare(
                     "mesh",
                     set.ifMatch(),
                     of(tx.requireCluster().meshSettings()),
                     MessageCode.MESH_SETTINGS_CHANGED.with());
         }
-        if (command instanceof Command.TagNode tag) {
+        if (command instanceof TagNode tag) {
             return compare(tx.nodes().get(tag.node()), tag.ifMatch());
         }
-        return command instanceof Command.ApproveRoutes approve
+        return command instanceof ApproveRoutes approve
                 ? compare(tx.nodes().get(approve.node()), approve.ifMatch())
                 : null;
     }

@@ -1,21 +1,33 @@
 package io.wgfabric.core.internal.state;
 
 import io.wgfabric.api.AuditEntry;
-import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.internal.ClusterLimits;
 import io.wgfabric.api.internal.MessageCode;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.internal.audit.AuditCommands.RecordRejection;
+import io.wgfabric.core.internal.audit.AuditLogHashChain;
+import io.wgfabric.core.internal.audit.StateDiff;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
-import io.wgfabric.core.internal.command.InternalCommand;
-import io.wgfabric.core.internal.state.audit.StateDiff;
-import io.wgfabric.core.internal.state.model.AuditLogHashChain;
-import io.wgfabric.core.internal.state.model.CommandEnvelope;
-import io.wgfabric.core.internal.state.model.FabricState;
-import io.wgfabric.core.internal.state.model.IdempotencyTable;
+import io.wgfabric.core.internal.devices.DeviceCommands.MoveDevices;
+import io.wgfabric.core.internal.devices.DeviceHandler;
+import io.wgfabric.core.internal.identity.IdentityCommands.RecheckUsers;
+import io.wgfabric.core.internal.identity.IdentityCommands.RecordCredentialUse;
+import io.wgfabric.core.internal.identity.OperatorCredentialHandler;
+import io.wgfabric.core.internal.keys.KeyCommands.AdvanceRotation;
+import io.wgfabric.core.internal.keys.KeyCommands.PublishKey;
+import io.wgfabric.core.internal.keys.KeyCommands.RotateNodeKey;
+import io.wgfabric.core.internal.nodes.NodeCommands.SetIpv6;
+import io.wgfabric.core.internal.nodes.NodeCommands.UpdateNode;
+import io.wgfabric.core.internal.routes.RouteCommands.ActivateRouter;
+import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
+import io.wgfabric.core.internal.routes.RouteCommands.BypassHub;
+import io.wgfabric.core.internal.services.ServiceCommands.SetNodeServices;
+import io.wgfabric.core.internal.tenants.TenantIsolationChecker;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
@@ -60,7 +72,7 @@ public final class FabricStateMachine {
         }
         if (!result.isRejected()) {
             Message error = TenantIsolationChecker.check(state, tx, envelope.command());
-            error = error == null ? AgentlessDeviceHandler.checkGatewayChange(state, tx, envelope.command()) : error;
+            error = error == null ? DeviceHandler.checkGatewayChange(state, tx, envelope.command()) : error;
             result = error == null ? result : CommandHandlerResult.rejected(result.subject(), Reason.INVALID, error);
         }
         Message message = result.message();
@@ -110,7 +122,7 @@ public final class FabricStateMachine {
         if (rejection != null) {
             return rejection.reason().slug();
         }
-        return command instanceof InternalCommand.RecordRejection counted
+        return command instanceof RecordRejection counted
                 ? counted.reason().slug()
                 : "accepted";
     }
@@ -118,22 +130,22 @@ public final class FabricStateMachine {
     /** Returns whether a command belongs in the separate audit log for routine operations. */
     private static boolean isRoutine(StateTransaction tx, Command command, boolean rejected) {
         Actor actor = tx.actor;
-        if (command instanceof InternalCommand.BypassHub
-                || command instanceof InternalCommand.MoveDevices
-                || command instanceof InternalCommand.SetNodeServices
-                || (command instanceof InternalCommand.RecheckUsers && tx.events.isEmpty())
-                || command instanceof InternalCommand.RecordCredentialUse
-                || command instanceof InternalCommand.ActivateRouter) {
+        if (command instanceof BypassHub
+                || command instanceof MoveDevices
+                || command instanceof SetNodeServices
+                || (command instanceof RecheckUsers && tx.events.isEmpty())
+                || command instanceof RecordCredentialUse
+                || command instanceof ActivateRouter) {
             return true;
         }
         boolean byNode = actor.kind() == Actor.Kind.PEER || actor.kind() == Actor.Kind.MANAGER;
-        return command instanceof InternalCommand.UpdateNode
-                || command instanceof InternalCommand.PublishKey
-                || command instanceof InternalCommand.AdvertiseRoutes
-                || command instanceof InternalCommand.SetIpv6
-                || command instanceof InternalCommand.AdvanceRotation
-                || command instanceof InternalCommand.RecordRejection
-                || (command instanceof Command.RotateNodeKey && byNode)
+        return command instanceof UpdateNode
+                || command instanceof PublishKey
+                || command instanceof AdvertiseRoutes
+                || command instanceof SetIpv6
+                || command instanceof AdvanceRotation
+                || command instanceof RecordRejection
+                || (command instanceof RotateNodeKey && byNode)
                 || (rejected
                         && (actor.kind() == Actor.Kind.PEER
                                 || (actor.user() != null && actor.user().role() == null)));

@@ -14,9 +14,25 @@ import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.OperatorRole;
+import io.wgfabric.core.internal.audit.AuditCommands.RecordRejection;
+import io.wgfabric.core.internal.cluster.ClusterCommands.BootstrapCluster;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.Event;
-import io.wgfabric.core.internal.command.InternalCommand;
+import io.wgfabric.core.internal.identity.IdentityCommands.EnrollNode;
+import io.wgfabric.core.internal.identity.IdentityCommands.OpenSession;
+import io.wgfabric.core.internal.identity.IdentityCommands.RenewSignIn;
+import io.wgfabric.core.internal.identity.IdentityCommands.SignInUser;
+import io.wgfabric.core.internal.identity.OperatorCredentialHandler;
+import io.wgfabric.core.internal.keys.KeyCommands.RotateNodeKey;
+import io.wgfabric.core.internal.managers.FeatureLevelUpgradeHandler;
+import io.wgfabric.core.internal.nodes.NodeCommands.ApproveNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.GrantTag;
+import io.wgfabric.core.internal.nodes.NodeCommands.QuarantineNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.ReleaseNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.TagNode;
+import io.wgfabric.core.internal.tokens.TokenCommands.CreateToken;
+import io.wgfabric.core.internal.tokens.TokenCommands.RevokeToken;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -33,7 +49,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Commands cannot escalate privileges: a manager holds the cluster's keys, so admitting one requires an admin or
  * another manager. A manager can create an admin, in case the only admin credential was lost with a failed disk.
  */
-final class PermissionChecker {
+public final class PermissionChecker {
 
     /**
      * Describes which callers may submit a command. Also names the command's target.
@@ -41,7 +57,7 @@ final class PermissionChecker {
      * @param role the minimum role of an operator; managers have {@link OperatorRole#OPERATOR}
      * @param managers whether managers are allowed regardless of {@code role}
      */
-    record PermissionRequirement(
+    public record PermissionRequirement(
             Object subject,
             @Nullable NodeId self,
             boolean operators,
@@ -49,36 +65,36 @@ final class PermissionChecker {
             OperatorRole role,
             boolean managers,
             boolean systemOnly) {
-        PermissionRequirement(Object subject, @Nullable NodeId self, boolean operators, boolean tokens) {
+        public PermissionRequirement(Object subject, @Nullable NodeId self, boolean operators, boolean tokens) {
             this(subject, self, operators, tokens, OperatorRole.OPERATOR, operators, false);
         }
 
-        static PermissionRequirement system(Object subject) {
+        public static PermissionRequirement system(Object subject) {
             return new PermissionRequirement(subject, null, false, false);
         }
 
-        static PermissionRequirement operators(Object subject) {
+        public static PermissionRequirement operators(Object subject) {
             return new PermissionRequirement(subject, null, true, false);
         }
 
         /** For a command that only records a request, which the REST API has authorized. */
-        static PermissionRequirement anyRole(Object subject) {
+        public static PermissionRequirement anyRole(Object subject) {
             return new PermissionRequirement(subject, null, true, false, OperatorRole.BACKUP, true, false);
         }
 
-        static PermissionRequirement admins(Object subject) {
+        public static PermissionRequirement admins(Object subject) {
             return new PermissionRequirement(subject, null, true, false, OperatorRole.ADMIN, false, false);
         }
 
-        static PermissionRequirement operatorsOrSelf(NodeId node) {
+        public static PermissionRequirement operatorsOrSelf(NodeId node) {
             return new PermissionRequirement(node, node, true, false);
         }
 
-        static PermissionRequirement self(NodeId node) {
+        public static PermissionRequirement self(NodeId node) {
             return new PermissionRequirement(node, node, false, false);
         }
 
-        PermissionRequirement allowingManagers() {
+        public PermissionRequirement allowingManagers() {
             return new PermissionRequirement(subject, self, operators, tokens, role, true, systemOnly);
         }
 
@@ -94,7 +110,7 @@ final class PermissionChecker {
         PermissionRequirement baseRequirement = CommandRegistry.requirement(command);
         PermissionRequirement requirement =
                 admitsManager(tx, command) ? baseRequirement.requiringAdmin() : baseRequirement;
-        boolean bootstrap = command instanceof InternalCommand.BootstrapCluster;
+        boolean bootstrap = command instanceof BootstrapCluster;
         if (tx.cluster == null && !bootstrap) {
             return rejected(requirement.subject(), Reason.NOT_BOOTSTRAPPED, MessageCode.CLUSTER_MISSING);
         }
@@ -122,30 +138,30 @@ final class PermissionChecker {
         if (actor.kind() != Actor.Kind.USER) {
             return false;
         }
-        Node removed = command instanceof Command.RemoveNode remove ? tx.nodes().get(remove.node()) : null;
+        Node removed = command instanceof RemoveNode remove ? tx.nodes().get(remove.node()) : null;
         User user = tx.access.users().get(actor.id());
         return (removed != null
                         && removed.isOwnedBy(actor.id())
                         && user != null
                         && user.accountProblem(tx.provider()) == null)
-                || command instanceof InternalCommand.SignInUser
-                || command instanceof InternalCommand.EnrollNode
-                || command instanceof InternalCommand.RenewSignIn;
+                || command instanceof SignInUser
+                || command instanceof EnrollNode
+                || command instanceof RenewSignIn;
     }
 
     /** Names, addresses, routes and owners can grant access too, so a credential that is limited to tags cannot assign them. */
     private static boolean staysWithinTags(StateTransaction tx, Command command, Object subject, Set<String> allowed) {
         Predicate<Set<String>> isWithin = tags -> !tags.isEmpty() && allowed.containsAll(tags);
-        if (command instanceof InternalCommand.OpenSession) {
+        if (command instanceof OpenSession) {
             return true;
         }
-        if (command instanceof InternalCommand.CreateToken create) {
+        if (command instanceof CreateToken create) {
             return isWithin.test(create.tags())
                     && create.name() == null
                     && create.address() == null
                     && create.owner() == null;
         }
-        if (command instanceof Command.RevokeToken revoke) {
+        if (command instanceof RevokeToken revoke) {
             Token token = tx.tokens.get(revoke.token());
             return token != null && isWithin.test(token.tags()) && !revoke.cascade();
         }
@@ -158,36 +174,36 @@ final class PermissionChecker {
                         .allMatch(tag -> tx.access.findGrant(node.id(), tag).isPresent())) {
             return false;
         }
-        return command instanceof Command.RemoveNode
-                || command instanceof Command.QuarantineNode
-                || command instanceof Command.ReleaseNode
-                || command instanceof Command.RotateNodeKey
-                || (command instanceof Command.TagNode tag && isWithin.test(tag.tags()))
-                || (command instanceof Command.GrantTag grant && allowed.contains(grant.tag()));
+        return command instanceof RemoveNode
+                || command instanceof QuarantineNode
+                || command instanceof ReleaseNode
+                || command instanceof RotateNodeKey
+                || (command instanceof TagNode tag && isWithin.test(tag.tags()))
+                || (command instanceof GrantTag grant && allowed.contains(grant.tag()));
     }
 
     /** Returns whether the actor of the current command has the rights of an operator. */
-    static boolean isOperator(StateTransaction tx) {
+    public static boolean isOperator(StateTransaction tx) {
         return isAllowed(tx, tx.actor, PermissionRequirement.operators(""));
     }
 
     /** Returns whether the actor of the current command has the rights of an admin. */
-    static boolean isAdmin(StateTransaction tx) {
+    public static boolean isAdmin(StateTransaction tx) {
         return isAllowed(tx, tx.actor, PermissionRequirement.admins(""));
     }
 
-    static CommandHandlerResult recordRejection(StateTransaction tx, InternalCommand.RecordRejection command) {
+    public static CommandHandlerResult recordRejection(StateTransaction tx, RecordRejection command) {
         tx.events.add(new Event.RejectionRecorded());
         return accepted(command.subject(), MessageCode.REQUESTS_REJECTED, command.count());
     }
 
     private static boolean admitsManager(StateTransaction tx, Command command) {
-        if (command instanceof InternalCommand.CreateToken create) {
+        if (command instanceof CreateToken create) {
             return create.role() == NodeRole.MGMT;
         }
-        NodeId admittedId = command instanceof Command.ApproveNode approve
+        NodeId admittedId = command instanceof ApproveNode approve
                 ? approve.node()
-                : command instanceof Command.ReleaseNode release ? release.node() : null;
+                : command instanceof ReleaseNode release ? release.node() : null;
         Node node = admittedId == null ? null : tx.nodes().get(admittedId);
         return node != null && node.isManager();
     }

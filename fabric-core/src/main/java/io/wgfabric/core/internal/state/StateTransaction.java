@@ -20,14 +20,14 @@ import io.wgfabric.api.internal.state.Token;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.internal.audit.AuditLogHashChain;
 import io.wgfabric.core.internal.command.Event;
-import io.wgfabric.core.internal.state.model.AccessTable;
-import io.wgfabric.core.internal.state.model.AddressAllocator;
-import io.wgfabric.core.internal.state.model.AuditLogHashChain;
-import io.wgfabric.core.internal.state.model.FabricState;
-import io.wgfabric.core.internal.state.model.IdempotencyTable;
-import io.wgfabric.core.internal.state.model.NodeTable;
-import io.wgfabric.core.internal.state.model.TombstoneTable;
+import io.wgfabric.core.internal.devices.DeviceHandler;
+import io.wgfabric.core.internal.identity.AccessTable;
+import io.wgfabric.core.internal.ipam.AddressAllocator;
+import io.wgfabric.core.internal.nodes.NodeTable;
+import io.wgfabric.core.internal.nodes.TombstoneTable;
+import io.wgfabric.core.internal.services.ServiceHandler;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -41,30 +41,30 @@ import org.pcollections.TreePSet;
  * A mutable working copy of the state to which one command is applied. It keeps the indexes consistent. Confined to a
  * single call of {@link FabricStateMachine#apply}.
  */
-final class StateTransaction {
+public final class StateTransaction {
     /** The state before the command. */
-    final FabricState original;
+    public final FabricState original;
 
-    final Revision revision;
-    final Actor actor;
-    final List<Event> events = new ArrayList<>();
+    public final Revision revision;
+    public final Actor actor;
+    public final List<Event> events = new ArrayList<>();
 
-    Instant time;
+    public Instant time;
 
-    @Nullable Cluster cluster;
+    public @Nullable Cluster cluster;
 
-    TreePMap<String, Bytes> secrets;
-    TreePMap<String, Bytes> publicKeys;
-    SealingKeyState sealing;
-    TreePMap<SigningKeyType, SigningKeyVersions> signing;
-    TreePMap<OperatorId, Operator> operators;
-    AccessTable access;
-    NodeTable nodeTable;
-    TreePMap<TokenId, Token> tokens;
-    AddressAllocator addresses;
+    public TreePMap<String, Bytes> secrets;
+    public TreePMap<String, Bytes> publicKeys;
+    public SealingKeyState sealing;
+    public TreePMap<SigningKeyType, SigningKeyVersions> signing;
+    public TreePMap<OperatorId, Operator> operators;
+    public AccessTable access;
+    public NodeTable nodeTable;
+    public TreePMap<TokenId, Token> tokens;
+    public AddressAllocator addresses;
     private TreePMap<NodeId, Revision> removedManagers;
-    TombstoneTable removedNodes;
-    TreePMap<NodeName, Revision> formerNames;
+    public TombstoneTable removedNodes;
+    public TreePMap<NodeName, Revision> formerNames;
 
     StateTransaction(FabricState state, Revision revision, Instant time, Actor actor) {
         this.revision = revision;
@@ -104,30 +104,30 @@ final class StateTransaction {
     }
 
     /** Returns the cluster-wide settings. Only the bootstrap command passes the permission check before they exist. */
-    Cluster requireCluster() {
+    public Cluster requireCluster() {
         if (cluster == null) {
             throw new IllegalStateException("cluster is not bootstrapped");
         }
         return cluster;
     }
 
-    @Nullable IdentityProvider provider() {
+    public @Nullable IdentityProvider provider() {
         return cluster == null ? null : cluster.provider();
     }
 
-    TreePMap<NodeId, Node> nodes() {
+    public TreePMap<NodeId, Node> nodes() {
         return nodeTable.byId();
     }
 
-    @Nullable NodeId ownerOf(PublicKey key) {
+    public @Nullable NodeId ownerOf(PublicKey key) {
         return nodeTable.keys().get(key);
     }
 
-    @Nullable NodeId ownerOf(NodeName name) {
+    public @Nullable NodeId ownerOf(NodeName name) {
         return nodeTable.names().get(name);
     }
 
-    void addNode(Node node) {
+    public void addNode(Node node) {
         nodeTable = nodeTable.plus(node);
         removedManagers = removedManagers.minus(node.id());
         removedNodes = removedNodes.without(node.id());
@@ -136,20 +136,20 @@ final class StateTransaction {
     }
 
     /** Stores a node. One that has lost a tag or is no longer active leaves its services in the same step. */
-    void updateNode(Node node) {
+    public void updateNode(Node node) {
         if (!nodes().containsKey(node.id())) {
             throw new IllegalStateException("cannot update a node that is not a cluster member");
         }
-        nodeTable = nodeTable.plus(DnsHandler.retainEligibleServices(this, node));
+        nodeTable = nodeTable.plus(ServiceHandler.retainEligibleServices(this, node));
         events.add(new Event.NodeChanged(node.id()));
     }
 
-    void removeNode(Node node, Message cause) {
+    public void removeNode(Node node, Message cause) {
         nodeTable = nodeTable.minus(node);
         // The successor of a manager must not get its temporary tags for good.
         Node recorded = node.isManager() ? node.withTags(permanentTags(node)) : node;
         access = access.minusGrants(node.id(), tag -> true);
-        secrets = secrets.minus(AgentlessDeviceHandler.pskSecretName(node.id()));
+        secrets = secrets.minus(DeviceHandler.pskSecretName(node.id()));
         for (Address address : node.addresses()) {
             addresses = addresses.release(address, time.plus(ClusterLimits.ADDRESS_COOLDOWN));
         }
@@ -171,18 +171,18 @@ final class StateTransaction {
                 .toList());
     }
 
-    static TreePSet<NodeId> joinedNodes(Token token) {
+    public static TreePSet<NodeId> joinedNodes(Token token) {
         return token.nodes() instanceof TreePSet<NodeId> persistent ? persistent : TreePSet.from(token.nodes());
     }
 
     /** Keeps protecting the name that a node gives up, if an operator assigned it. No other node can be named like an ID. */
-    void protectFormerName(Node node) {
+    public void protectFormerName(Node node) {
         if (!node.isSelfNamed() && !NodeId.isValid(node.name().text())) {
             protectFormerName(node.name());
         }
     }
 
-    void protectFormerName(NodeName name) {
+    public void protectFormerName(NodeName name) {
         formerNames = remember(formerNames, name, ClusterLimits.MAX_FORMER_NAMES);
     }
 

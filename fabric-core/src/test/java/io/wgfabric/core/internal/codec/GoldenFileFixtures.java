@@ -42,21 +42,90 @@ import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.api.security.Provenance;
-import io.wgfabric.core.internal.command.AgentlessDeviceSpec;
+import io.wgfabric.core.internal.audit.AuditCommands.RecordRejection;
+import io.wgfabric.core.internal.cluster.ClusterCommands.BootstrapCluster;
+import io.wgfabric.core.internal.cluster.ClusterCommands.DownloadBackup;
+import io.wgfabric.core.internal.cluster.ClusterCommands.SetTime;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.command.Event;
-import io.wgfabric.core.internal.command.InternalCommand;
-import io.wgfabric.core.internal.command.InternalCommand.CreateToken;
-import io.wgfabric.core.internal.command.InternalCommand.JoinNode;
-import io.wgfabric.core.internal.command.InternalCommand.RotateSigningKey;
-import io.wgfabric.core.internal.command.InternalCommand.SetGateways;
+import io.wgfabric.core.internal.devices.DeviceCommands.AddDevice;
+import io.wgfabric.core.internal.devices.DeviceCommands.ImportServer;
+import io.wgfabric.core.internal.devices.DeviceCommands.MoveDevices;
+import io.wgfabric.core.internal.devices.DeviceCommands.RenewDevice;
+import io.wgfabric.core.internal.devices.DeviceCommands.SetGateways;
+import io.wgfabric.core.internal.devices.DeviceSpec;
+import io.wgfabric.core.internal.dns.DnsCommands.ChangeDns;
+import io.wgfabric.core.internal.dns.DnsCommands.SetDnsUpstream;
+import io.wgfabric.core.internal.identity.IdentityCommands.AdmitWorkload;
+import io.wgfabric.core.internal.identity.IdentityCommands.CreateOperator;
+import io.wgfabric.core.internal.identity.IdentityCommands.EnrollNode;
+import io.wgfabric.core.internal.identity.IdentityCommands.ExpireSignIn;
+import io.wgfabric.core.internal.identity.IdentityCommands.LinkUser;
+import io.wgfabric.core.internal.identity.IdentityCommands.OpenSession;
+import io.wgfabric.core.internal.identity.IdentityCommands.RecheckUsers;
+import io.wgfabric.core.internal.identity.IdentityCommands.RecordCredentialUse;
+import io.wgfabric.core.internal.identity.IdentityCommands.RemoveUser;
+import io.wgfabric.core.internal.identity.IdentityCommands.RenameUser;
+import io.wgfabric.core.internal.identity.IdentityCommands.RenewSignIn;
+import io.wgfabric.core.internal.identity.IdentityCommands.RestoreUser;
+import io.wgfabric.core.internal.identity.IdentityCommands.ResumeUser;
+import io.wgfabric.core.internal.identity.IdentityCommands.RevokeOperator;
+import io.wgfabric.core.internal.identity.IdentityCommands.SetIdentityProvider;
+import io.wgfabric.core.internal.identity.IdentityCommands.SetIdentityProviderWithSecret;
+import io.wgfabric.core.internal.identity.IdentityCommands.SetJoinRules;
+import io.wgfabric.core.internal.identity.IdentityCommands.SetNodeExpiry;
+import io.wgfabric.core.internal.identity.IdentityCommands.SetNodeOwner;
+import io.wgfabric.core.internal.identity.IdentityCommands.SetUserGroups;
+import io.wgfabric.core.internal.identity.IdentityCommands.SignInUser;
+import io.wgfabric.core.internal.identity.IdentityCommands.SuspendUser;
+import io.wgfabric.core.internal.identity.IdentityCommands.UserCheck;
+import io.wgfabric.core.internal.ipam.IpamCommands.AddPool;
+import io.wgfabric.core.internal.ipam.IpamCommands.ReleaseAddress;
+import io.wgfabric.core.internal.ipam.IpamCommands.RemovePool;
+import io.wgfabric.core.internal.ipam.IpamCommands.ReserveAddress;
+import io.wgfabric.core.internal.keys.KeyCommands.ActivateSigningKey;
+import io.wgfabric.core.internal.keys.KeyCommands.AdvanceRotation;
+import io.wgfabric.core.internal.keys.KeyCommands.PublishKey;
+import io.wgfabric.core.internal.keys.KeyCommands.RetireSigningKey;
+import io.wgfabric.core.internal.keys.KeyCommands.RotateNodeKey;
+import io.wgfabric.core.internal.keys.KeyCommands.RotateSealingKey;
+import io.wgfabric.core.internal.keys.KeyCommands.RotateSigningKey;
+import io.wgfabric.core.internal.managers.ManagerCommands.RaiseFeatureLevel;
+import io.wgfabric.core.internal.managers.ManagerCommands.RecoverCluster;
+import io.wgfabric.core.internal.mesh.MeshCommands.SetMeshSettings;
+import io.wgfabric.core.internal.mesh.MeshCommands.SetPresharedKeys;
+import io.wgfabric.core.internal.nodes.NodeCommands.ApproveNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.EndQuarantine;
+import io.wgfabric.core.internal.nodes.NodeCommands.ExpireTag;
+import io.wgfabric.core.internal.nodes.NodeCommands.GrantTag;
+import io.wgfabric.core.internal.nodes.NodeCommands.JoinNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.QuarantineNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.ReleaseNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.RenameNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.RenewNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.SetIpv6;
+import io.wgfabric.core.internal.nodes.NodeCommands.TagNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.UpdateNode;
+import io.wgfabric.core.internal.policy.PolicyCommands.SetPolicy;
+import io.wgfabric.core.internal.routes.RouteCommands.ActivateRouter;
+import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
+import io.wgfabric.core.internal.routes.RouteCommands.ApproveRoutes;
+import io.wgfabric.core.internal.routes.RouteCommands.BypassHub;
+import io.wgfabric.core.internal.routes.RouteCommands.SetHub;
+import io.wgfabric.core.internal.services.ServiceCommands.RemoveService;
+import io.wgfabric.core.internal.services.ServiceCommands.SetNodeServices;
+import io.wgfabric.core.internal.services.ServiceCommands.SetService;
+import io.wgfabric.core.internal.state.CommandEnvelope;
 import io.wgfabric.core.internal.state.TestStateMachine;
-import io.wgfabric.core.internal.state.model.CommandEnvelope;
+import io.wgfabric.core.internal.tenants.TenantCommands.AddTenant;
+import io.wgfabric.core.internal.tokens.TokenCommands.CreateToken;
+import io.wgfabric.core.internal.tokens.TokenCommands.RevokeToken;
 import io.wgfabric.protocol.internal.access.FilterRule;
 import io.wgfabric.protocol.internal.crypto.CaCertificate;
-import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.NetmapDelta;
 import io.wgfabric.protocol.internal.netmap.NetmapWithDigest;
 import java.time.Duration;
@@ -199,7 +268,7 @@ public final class GoldenFileFixtures {
         Map<String, Command> commands = new LinkedHashMap<>();
         commands.put(
                 "bootstrap-cluster-1",
-                new InternalCommand.BootstrapCluster(
+                new BootstrapCluster(
                         ClusterId.of(3),
                         1,
                         List.of(Prefix.parse("10.80.0.0/16"), Prefix.parse("fd00:80::/64")),
@@ -245,7 +314,7 @@ public final class GoldenFileFixtures {
                         null,
                         null));
 
-        commands.put("revoke-token-1", new Command.RevokeToken(TOKEN, true));
+        commands.put("revoke-token-1", new RevokeToken(TOKEN, true));
         NodeName m1 = new NodeName("m1");
         commands.put("join-node-1", new JoinNode(TOKEN, NODE, NodeRole.MGMT, m1, KEYS, ENDPOINTS, SERVICES));
         commands.put("join-node-1-nulls", new JoinNode(null, NODE, NodeRole.PEER, null, KEYS, ENDPOINTS, null));
@@ -255,30 +324,30 @@ public final class GoldenFileFixtures {
                 2,
                 SERVICES.encryptionKey(),
                 new TreeMap<>(Map.of("dns", "off")));
-        commands.put("update-node-1", new InternalCommand.UpdateNode(NODE, REFLEXIVE, withSettings));
-        commands.put("update-node-1-nulls", new InternalCommand.UpdateNode(NODE, ENDPOINTS, null));
-        commands.put("remove-node-1", new Command.RemoveNode(NODE, "left; \"quoted\", ü"));
-        commands.put("quarantine-node-1-nulls", new Command.QuarantineNode(NODE, "lost"));
-        commands.put("quarantine-node-1", new Command.QuarantineNode(NODE, "lost", Duration.ofHours(2)));
-        commands.put("release-node-1", new Command.ReleaseNode(NODE));
-        commands.put("rotate-node-key-1", new Command.RotateNodeKey(NODE));
-        commands.put("publish-key-1", new InternalCommand.PublishKey(NODE, InterfaceSlot.SPARE, key(3)));
-        commands.put("advance-rotation-1", new InternalCommand.AdvanceRotation(NODE, KeyRotation.Phase.MOVE_OUT, true));
+        commands.put("update-node-1", new UpdateNode(NODE, REFLEXIVE, withSettings));
+        commands.put("update-node-1-nulls", new UpdateNode(NODE, ENDPOINTS, null));
+        commands.put("remove-node-1", new RemoveNode(NODE, "left; \"quoted\", ü"));
+        commands.put("quarantine-node-1-nulls", new QuarantineNode(NODE, "lost"));
+        commands.put("quarantine-node-1", new QuarantineNode(NODE, "lost", Duration.ofHours(2)));
+        commands.put("release-node-1", new ReleaseNode(NODE));
+        commands.put("rotate-node-key-1", new RotateNodeKey(NODE));
+        commands.put("publish-key-1", new PublishKey(NODE, InterfaceSlot.SPARE, key(3)));
+        commands.put("advance-rotation-1", new AdvanceRotation(NODE, KeyRotation.Phase.MOVE_OUT, true));
         commands.put(
                 "record-rejection-1",
-                new InternalCommand.RecordRejection("join", CommandRejection.Reason.TOKEN_MALFORMED, 1234));
-        commands.put("raise-feature-level-1", new InternalCommand.RaiseFeatureLevel(2));
-        commands.put("recover-cluster-1", new InternalCommand.RecoverCluster(2, NODE, "two disks died"));
+                new RecordRejection("join", CommandRejection.Reason.TOKEN_MALFORMED, 1234));
+        commands.put("raise-feature-level-1", new RaiseFeatureLevel(2));
+        commands.put("recover-cluster-1", new RecoverCluster(2, NODE, "two disks died"));
         commands.put(
                 "rotate-sealing-key-1",
-                new InternalCommand.RotateSealingKey(
+                new RotateSealingKey(
                         2, secrets, new TreeMap<>(Map.of(NODE, bytes(114, 0x66), NodeId.of(9), bytes(114, 0x67)))));
-        commands.put("remove-pool-1", new Command.RemovePool(Prefix.parse("10.81.0.0/16")));
-        commands.put("add-pool-1", new Command.AddPool(Prefix.parse("10.81.0.0/16")));
+        commands.put("remove-pool-1", new RemovePool(Prefix.parse("10.81.0.0/16")));
+        commands.put("add-pool-1", new AddPool(Prefix.parse("10.81.0.0/16")));
         commands.put(
-                "reserve-address-1", new Command.ReserveAddress(Address.parse("fd00:80::5"), new NodeName("db-1")));
-        commands.put("release-address-1", new Command.ReleaseAddress(Address.parse("10.80.0.5")));
-        commands.put("create-operator-1", new Command.CreateOperator(OPERATOR));
+                "reserve-address-1", new ReserveAddress(Address.parse("fd00:80::5"), new NodeName("db-1")));
+        commands.put("release-address-1", new ReleaseAddress(Address.parse("10.80.0.5")));
+        commands.put("create-operator-1", new CreateOperator(OPERATOR));
         commands.put(
                 "rotate-signing-key-1",
                 new RotateSigningKey(SigningKeyType.TOKEN, 2, 1, bytes(60, 0x68), bytes(44, 0x69)));
@@ -293,53 +362,53 @@ public final class GoldenFileFixtures {
                         bytes(60, 0x6a),
                         bytes(60, 0x6b),
                         1));
-        commands.put("activate-signing-key-1", new InternalCommand.ActivateSigningKey(SigningKeyType.NETMAP, 2));
-        commands.put("retire-signing-key-1", new Command.RetireSigningKey(SigningKeyType.NETMAP, 1));
-        commands.put("revoke-operator-1", new Command.RevokeOperator(OPERATOR.id()));
-        commands.put("approve-node-1", new Command.ApproveNode(NODE));
+        commands.put("activate-signing-key-1", new ActivateSigningKey(SigningKeyType.NETMAP, 2));
+        commands.put("retire-signing-key-1", new RetireSigningKey(SigningKeyType.NETMAP, 1));
+        commands.put("revoke-operator-1", new RevokeOperator(OPERATOR.id()));
+        commands.put("approve-node-1", new ApproveNode(NODE));
         commands.put(
                 "set-mesh-settings-1",
-                new Command.SetMeshSettings(
+                new SetMeshSettings(
                         new MeshSettings(Topology.HUB, Duration.ofDays(30), 50, 1380, true), "0123abcd"));
-        commands.put("set-mesh-settings-1-nulls", new Command.SetMeshSettings(MeshSettings.DEFAULT));
-        commands.put("set-preshared-keys-1", new InternalCommand.SetPresharedKeys(2, 1, bytes(61, 0x6c)));
-        commands.put("set-preshared-keys-1-nulls", new InternalCommand.SetPresharedKeys(2, 0, null));
-        commands.put("set-ipv6-1", new InternalCommand.SetIpv6(NODE, false));
-        commands.put("set-hub-1", new Command.SetHub(NODE, true));
+        commands.put("set-mesh-settings-1-nulls", new SetMeshSettings(MeshSettings.DEFAULT));
+        commands.put("set-preshared-keys-1", new SetPresharedKeys(2, 1, bytes(61, 0x6c)));
+        commands.put("set-preshared-keys-1-nulls", new SetPresharedKeys(2, 0, null));
+        commands.put("set-ipv6-1", new SetIpv6(NODE, false));
+        commands.put("set-hub-1", new SetHub(NODE, true));
         commands.put(
                 "advertise-routes-1",
-                new InternalCommand.AdvertiseRoutes(
+                new AdvertiseRoutes(
                         NODE, List.of(Prefix.parse("192.168.7.0/24"), Prefix.parse("::/0"))));
-        commands.put("approve-routes-1", new Command.ApproveRoutes(NODE, List.of(Prefix.parse("192.168.7.0/24"))));
-        commands.put("approve-routes-1-conditional", new Command.ApproveRoutes(NODE, List.of(), true, "0123abcd"));
-        commands.put("tag-node-1-conditional", new Command.TagNode(NODE, new TreeSet<>(), "0123abcd"));
-        commands.put("end-quarantine-1", new InternalCommand.EndQuarantine(NODE, LATER));
-        commands.put("set-time-1", new Command.SetTime());
-        commands.put("renew-device-1", new Command.RenewDevice(NODE, Duration.ofDays(90)));
-        commands.put("renew-device-1-never", new Command.RenewDevice(NODE, null));
-        commands.put("renew-node-1", new Command.RenewNode(NODE));
-        commands.put("rename-node-1", new Command.RenameNode(NODE, new NodeName("web-2")));
-        commands.put("tag-node-1", new Command.TagNode(NODE, new TreeSet<>(List.of("blue", "edge"))));
-        commands.put("set-policy-1", new Command.SetPolicy(POLICY, false, "7", "# The source of the policy\n"));
-        commands.put("set-policy-1-nulls", new Command.SetPolicy(new AccessPolicy(null, List.of(), null)));
-        commands.put("change-dns-1", new Command.ChangeDns("corp.example", DNS.records(), List.of(new DnsName("old"))));
+        commands.put("approve-routes-1", new ApproveRoutes(NODE, List.of(Prefix.parse("192.168.7.0/24"))));
+        commands.put("approve-routes-1-conditional", new ApproveRoutes(NODE, List.of(), true, "0123abcd"));
+        commands.put("tag-node-1-conditional", new TagNode(NODE, new TreeSet<>(), "0123abcd"));
+        commands.put("end-quarantine-1", new EndQuarantine(NODE, LATER));
+        commands.put("set-time-1", new SetTime());
+        commands.put("renew-device-1", new RenewDevice(NODE, Duration.ofDays(90)));
+        commands.put("renew-device-1-never", new RenewDevice(NODE, null));
+        commands.put("renew-node-1", new RenewNode(NODE));
+        commands.put("rename-node-1", new RenameNode(NODE, new NodeName("web-2")));
+        commands.put("tag-node-1", new TagNode(NODE, new TreeSet<>(List.of("blue", "edge"))));
+        commands.put("set-policy-1", new SetPolicy(POLICY, false, "7", "# The source of the policy\n"));
+        commands.put("set-policy-1-nulls", new SetPolicy(new AccessPolicy(null, List.of(), null)));
+        commands.put("change-dns-1", new ChangeDns("corp.example", DNS.records(), List.of(new DnsName("old"))));
         commands.put(
                 "change-dns-1-types",
-                new Command.ChangeDns(
+                new ChangeDns(
                         null,
                         List.of(
                                 new DnsRecord(new DnsName("*.apps"), "web-1"),
                                 new DnsRecord(new DnsName("_ldap._tcp"), "10 5 389 db"),
                                 new DnsRecord(new DnsName("info"), "\"a=1\" \"b=2\"")),
                         List.of(new DnsName("*.old"))));
-        commands.put("change-dns-1-nulls", new Command.ChangeDns(null, List.of(), List.of()));
-        commands.put("set-dns-upstream-1", new Command.SetDnsUpstream(UPSTREAM));
-        commands.put("set-service-1", new Command.SetService(SERVICE, "web"));
-        commands.put("remove-service-1", new Command.RemoveService(SERVICE));
-        commands.put("set-node-services-1", new InternalCommand.SetNodeServices(NODE, List.of(SERVICE)));
+        commands.put("change-dns-1-nulls", new ChangeDns(null, List.of(), List.of()));
+        commands.put("set-dns-upstream-1", new SetDnsUpstream(UPSTREAM));
+        commands.put("set-service-1", new SetService(SERVICE, "web"));
+        commands.put("remove-service-1", new RemoveService(SERVICE));
+        commands.put("set-node-services-1", new SetNodeServices(NODE, List.of(SERVICE)));
         Prefix site = Prefix.parse("192.168.7.0/24");
         Bytes sealedKey = Bytes.parseHex("0102");
-        AgentlessDeviceSpec device = new AgentlessDeviceSpec(
+        DeviceSpec device = new DeviceSpec(
                 NodeId.of(9),
                 new NodeName("shop-7"),
                 TestStateMachine.key(9),
@@ -351,12 +420,12 @@ public final class GoldenFileFixtures {
                 sealedKey,
                 null);
 
-        commands.put("activate-router-1", new InternalCommand.ActivateRouter(device.id(), site));
+        commands.put("activate-router-1", new ActivateRouter(device.id(), site));
         List<Prefix> pools = List.of(Prefix.parse("10.8.0.0/24"));
         commands.put("set-gateways-1", new SetGateways(GATEWAYS, List.of(NodeId.of(1)), 1, sealedKey, false));
-        commands.put("add-device-1", new InternalCommand.AddDevice(TokenId.of(1), device, 1, false));
+        commands.put("add-device-1", new AddDevice(TokenId.of(1), device, 1, false));
         commands.put("set-gateways-1-nulls", new SetGateways(GATEWAYS, List.of(), 1, null, false));
-        AgentlessDeviceSpec minimal = new AgentlessDeviceSpec(
+        DeviceSpec minimal = new DeviceSpec(
                 device.id(),
                 device.name(),
                 device.key(),
@@ -367,7 +436,7 @@ public final class GoldenFileFixtures {
                 null,
                 null,
                 null);
-        AgentlessDeviceSpec dialed = new AgentlessDeviceSpec(
+        DeviceSpec dialed = new DeviceSpec(
                 device.id(),
                 device.name(),
                 device.key(),
@@ -380,19 +449,19 @@ public final class GoldenFileFixtures {
                 new DeviceTunnelOptions("shop.example.org:51820", 25, 1380));
         commands.put(
                 "import-server-1",
-                new InternalCommand.ImportServer(
+                new ImportServer(
                         GATEWAYS, List.of(NodeId.of(1)), 1, sealedKey, pools, List.of(site), List.of(dialed)));
-        commands.put("add-device-1-nulls", new InternalCommand.AddDevice(null, minimal, 1, false));
-        commands.put("set-identity-provider-1", new Command.SetIdentityProvider(PROVIDER));
+        commands.put("add-device-1-nulls", new AddDevice(null, minimal, 1, false));
+        commands.put("set-identity-provider-1", new SetIdentityProvider(PROVIDER));
         commands.put(
                 "set-identity-provider-with-secret-1",
-                new InternalCommand.SetIdentityProviderWithSecret(
+                new SetIdentityProviderWithSecret(
                         CONFIDENTIAL_PROVIDER, 7, Bytes.of(new byte[] {1, 2, 3}), 1));
-        commands.put("set-identity-provider-1-none", new Command.SetIdentityProvider(null));
-        commands.put("add-tenant-1", new InternalCommand.AddTenant("tenant:acme"));
-        commands.put("bypass-hub-1", new InternalCommand.BypassHub(NodeId.of(1), true));
-        commands.put("move-devices-1", new InternalCommand.MoveDevices(NodeId.of(1), List.of(device.id())));
-        commands.put("set-policy-1-none", new Command.SetPolicy(null, true));
+        commands.put("set-identity-provider-1-none", new SetIdentityProvider(null));
+        commands.put("add-tenant-1", new AddTenant("tenant:acme"));
+        commands.put("bypass-hub-1", new BypassHub(NodeId.of(1), true));
+        commands.put("move-devices-1", new MoveDevices(NodeId.of(1), List.of(device.id())));
+        commands.put("set-policy-1-none", new SetPolicy(null, true));
         addIdentityCommands(commands);
         return commands;
     }
@@ -400,42 +469,42 @@ public final class GoldenFileFixtures {
     private static void addIdentityCommands(Map<String, Command> commands) {
         commands.put(
                 "create-operator-1-limited",
-                new Command.CreateOperator(LIMITED_OPERATOR, "alice", Duration.ofDays(90), "ticket 7"));
-        commands.put("record-credential-use-1", new InternalCommand.RecordCredentialUse(OPERATOR.id(), TIME));
-        commands.put("grant-tag-1", new Command.GrantTag(NODE, "db-admin", Duration.ofHours(2), "ticket 7"));
-        commands.put("expire-tag-1", new InternalCommand.ExpireTag(NODE, "db-admin"));
-        commands.put("set-join-rules-1", new Command.SetJoinRules(List.of(JOIN_RULE)));
+                new CreateOperator(LIMITED_OPERATOR, "alice", Duration.ofDays(90), "ticket 7"));
+        commands.put("record-credential-use-1", new RecordCredentialUse(OPERATOR.id(), TIME));
+        commands.put("grant-tag-1", new GrantTag(NODE, "db-admin", Duration.ofHours(2), "ticket 7"));
+        commands.put("expire-tag-1", new ExpireTag(NODE, "db-admin"));
+        commands.put("set-join-rules-1", new SetJoinRules(List.of(JOIN_RULE)));
         var discovering =
                 new JoinRule("ci", JOIN_RULE.issuer(), "fabric", JOIN_RULE.claims(), JOIN_RULE.tags(), null, null);
-        commands.put("set-join-rules-1-nulls", new Command.SetJoinRules(List.of(discovering)));
-        commands.put("admit-workload-1", new InternalCommand.AdmitWorkload(TOKEN, "ci", TIME, "repo:acme/shop", LATER));
-        commands.put("sign-in-user-1", new InternalCommand.SignInUser(USER, GROUPS, bytes(40, 0x6d), true));
-        commands.put("enroll-node-1", new InternalCommand.EnrollNode(TOKEN, NodeRole.DEVICE));
-        commands.put("renew-sign-in-1", new InternalCommand.RenewSignIn(NODE));
-        commands.put("expire-sign-in-1", new InternalCommand.ExpireSignIn(NODE));
-        commands.put("sign-in-user-1-no-token", new InternalCommand.SignInUser(USER, GROUPS, null, false));
+        commands.put("set-join-rules-1-nulls", new SetJoinRules(List.of(discovering)));
+        commands.put("admit-workload-1", new AdmitWorkload(TOKEN, "ci", TIME, "repo:acme/shop", LATER));
+        commands.put("sign-in-user-1", new SignInUser(USER, GROUPS, bytes(40, 0x6d), true));
+        commands.put("enroll-node-1", new EnrollNode(TOKEN, NodeRole.DEVICE));
+        commands.put("renew-sign-in-1", new RenewSignIn(NODE));
+        commands.put("expire-sign-in-1", new ExpireSignIn(NODE));
+        commands.put("sign-in-user-1-no-token", new SignInUser(USER, GROUPS, null, false));
         commands.put(
                 "recheck-users-1",
-                new InternalCommand.RecheckUsers(List.of(
-                        new InternalCommand.UserCheck(
+                new RecheckUsers(List.of(
+                        new UserCheck(
                                 USER, REVISION, ProviderAccount.CheckResult.CONFIRMED, GROUPS, bytes(40, 0x6e)),
-                        new InternalCommand.UserCheck(
+                        new UserCheck(
                                 USER, REVISION, ProviderAccount.CheckResult.CONFIRMED, TreePSet.empty(), null),
-                        new InternalCommand.UserCheck(USER, REVISION, ProviderAccount.CheckResult.REFUSED, null, null),
-                        new InternalCommand.UserCheck(
+                        new UserCheck(USER, REVISION, ProviderAccount.CheckResult.REFUSED, null, null),
+                        new UserCheck(
                                 USER, REVISION, ProviderAccount.CheckResult.FAILED, null, null))));
-        commands.put("suspend-user-1", new Command.SuspendUser(USER, "laptop stolen"));
-        commands.put("resume-user-1", new Command.ResumeUser(USER));
-        commands.put("link-user-1", new Command.LinkUser(USER, "https://sso.example.net", "17"));
-        commands.put("set-node-owner-1", new Command.SetNodeOwner(NODE, USER));
-        commands.put("set-node-owner-1-none", new Command.SetNodeOwner(NODE, null));
-        commands.put("set-node-expiry-1", new Command.SetNodeExpiry(NODE, Duration.ofDays(14)));
-        commands.put("open-session-1", new InternalCommand.OpenSession());
-        commands.put("download-backup-1", new InternalCommand.DownloadBackup());
-        commands.put("remove-user-1", new Command.RemoveUser(USER, true));
-        commands.put("restore-user-1", new Command.RestoreUser(USER));
-        commands.put("rename-user-1", new Command.RenameUser(USER, "alice.smith"));
-        commands.put("set-user-groups-1", new Command.SetUserGroups(USER, GROUPS));
+        commands.put("suspend-user-1", new SuspendUser(USER, "laptop stolen"));
+        commands.put("resume-user-1", new ResumeUser(USER));
+        commands.put("link-user-1", new LinkUser(USER, "https://sso.example.net", "17"));
+        commands.put("set-node-owner-1", new SetNodeOwner(NODE, USER));
+        commands.put("set-node-owner-1-none", new SetNodeOwner(NODE, null));
+        commands.put("set-node-expiry-1", new SetNodeExpiry(NODE, Duration.ofDays(14)));
+        commands.put("open-session-1", new OpenSession());
+        commands.put("download-backup-1", new DownloadBackup());
+        commands.put("remove-user-1", new RemoveUser(USER, true));
+        commands.put("restore-user-1", new RestoreUser(USER));
+        commands.put("rename-user-1", new RenameUser(USER, "alice.smith"));
+        commands.put("set-user-groups-1", new SetUserGroups(USER, GROUPS));
         commands.put("set-policy-1-owners", TestStateMachine.allow("group:on call", "user:alice"));
     }
 
@@ -458,7 +527,7 @@ public final class GoldenFileFixtures {
                 NODE.text(),
                 Actor.user(user, "192.0.2.1"),
                 new RequestId("1"),
-                new Command.SetIdentityProvider(null));
+                new SetIdentityProvider(null));
     }
 
     static Map<String, CommandOutcome> outcomes() {

@@ -7,16 +7,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.core.internal.audit.AuditLogHashChain;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
 import io.wgfabric.core.internal.command.Event;
-import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.core.internal.presence.ClusterClock;
+import io.wgfabric.core.internal.state.CommandEnvelope;
 import io.wgfabric.core.internal.state.CommandRegistry;
+import io.wgfabric.core.internal.state.FabricState;
 import io.wgfabric.core.internal.state.GoldenSnapshotFixtures;
-import io.wgfabric.core.internal.state.model.AuditLogHashChain;
-import io.wgfabric.core.internal.state.model.CommandEnvelope;
-import io.wgfabric.core.internal.state.model.FabricState;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.NetmapDelta;
@@ -179,7 +178,8 @@ class GoldenFormatTest {
                 accepted.events().forEach(event -> seen.add(event.getClass()));
             }
         }
-        for (Class<?> sealed : List.of(Command.class, InternalCommand.class, Event.class, CommandOutcome.class)) {
+        CommandRegistry.types().forEach(type -> assertTrue(seen.contains(type), "no golden value for " + type));
+        for (Class<?> sealed : List.of(Event.class, CommandOutcome.class)) {
             permittedRecords(sealed)
                     .filter(Class::isRecord)
                     .forEach(type -> assertTrue(seen.contains(type), "no golden value for " + type.getSimpleName()));

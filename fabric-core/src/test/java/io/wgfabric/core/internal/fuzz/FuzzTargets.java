@@ -22,21 +22,30 @@ import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.TrafficStats;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.internal.backup.Backup;
-import io.wgfabric.core.internal.backup.BackupException;
+import io.wgfabric.core.internal.audit.AuditCommands.RecordRejection;
+import io.wgfabric.core.internal.cluster.Backup;
+import io.wgfabric.core.internal.cluster.BackupException;
 import io.wgfabric.core.internal.codec.CodecException;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
-import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.core.internal.crypto.OperatorCredential;
+import io.wgfabric.core.internal.keys.KeyCommands.PublishKey;
+import io.wgfabric.core.internal.keys.KeyCommands.RotateNodeKey;
+import io.wgfabric.core.internal.managers.ManagerCommands.RecoverCluster;
+import io.wgfabric.core.internal.nodes.NodeCommands.JoinNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.QuarantineNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.ReleaseNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.UpdateNode;
 import io.wgfabric.core.internal.replica.OfflineStateLoader;
 import io.wgfabric.core.internal.state.ClusterStateFixtures;
+import io.wgfabric.core.internal.state.CommandEnvelope;
+import io.wgfabric.core.internal.state.FabricState;
 import io.wgfabric.core.internal.state.FabricStateMachine;
 import io.wgfabric.core.internal.state.GoldenSnapshotFixtures;
 import io.wgfabric.core.internal.state.TestStateMachine;
-import io.wgfabric.core.internal.state.model.CommandEnvelope;
-import io.wgfabric.core.internal.state.model.FabricState;
+import io.wgfabric.core.internal.tokens.TokenCommands.RevokeToken;
 import io.wgfabric.protocol.internal.FeatureLevels;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.crypto.CaCertificate;
@@ -122,8 +131,8 @@ final class FuzzTargets {
     /** Returns a later version of the sample cluster state. One node has left quarantine and another was removed. */
     static FabricState laterState() {
         TestStateMachine commands = populatedCluster();
-        commands.commit(new Command.ReleaseNode(NodeId.of(4)));
-        commands.commit(new Command.RemoveNode(NodeId.of(2), "gone"));
+        commands.commit(new ReleaseNode(NodeId.of(4)));
+        commands.commit(new RemoveNode(NodeId.of(2), "gone"));
         return commands.state;
     }
 
@@ -135,8 +144,8 @@ final class FuzzTargets {
         commands.join(managers, 2, NodeRole.MGMT).orThrow();
         commands.join(peers, 3).orThrow();
         commands.join(peers, 4).orThrow();
-        commands.commit(new Command.RotateNodeKey(NodeId.of(3)));
-        commands.commit(new Command.QuarantineNode(NodeId.of(4), "lost"));
+        commands.commit(new RotateNodeKey(NodeId.of(3)));
+        commands.commit(new QuarantineNode(NodeId.of(4), "lost"));
         return commands;
     }
 
@@ -320,19 +329,19 @@ final class FuzzTargets {
         List<Command> commands = List.of(
                 new TestStateMachine().createToken(7, NodeRole.PEER, 1),
                 new TestStateMachine().createTokenWithAddress(8, Address.parse("10.0.0.77")),
-                new Command.RevokeToken(TokenId.of(1), true),
+                new RevokeToken(TokenId.of(1), true),
                 TestStateMachine.joinNode(TokenId.of(1), 9, NodeRole.PEER),
                 TestStateMachine.joinNode(TokenId.of(2), 10, NodeRole.MGMT),
-                new InternalCommand.UpdateNode(NodeId.of(3), endpoints, null),
-                new Command.RemoveNode(NodeId.of(2), "gone"),
-                new Command.QuarantineNode(NodeId.of(3), "lost"),
-                new Command.ReleaseNode(NodeId.of(4)),
-                new Command.RotateNodeKey(NodeId.of(1)),
-                new InternalCommand.PublishKey(NodeId.of(3), InterfaceSlot.SPARE, TestStateMachine.key(77)),
-                new InternalCommand.RecordRejection("join", CommandRejection.Reason.TOKEN_MALFORMED, 3),
-                new InternalCommand.RecoverCluster(2, NodeId.of(1), "two disks died"));
+                new UpdateNode(NodeId.of(3), endpoints, null),
+                new RemoveNode(NodeId.of(2), "gone"),
+                new QuarantineNode(NodeId.of(3), "lost"),
+                new ReleaseNode(NodeId.of(4)),
+                new RotateNodeKey(NodeId.of(1)),
+                new PublishKey(NodeId.of(3), InterfaceSlot.SPARE, TestStateMachine.key(77)),
+                new RecordRejection("join", CommandRejection.Reason.TOKEN_MALFORMED, 3),
+                new RecoverCluster(2, NodeId.of(1), "two disks died"));
         for (Command command : commands) {
-            boolean join = command instanceof InternalCommand.JoinNode;
+            boolean join = command instanceof JoinNode;
             Actor actor =
                     join ? new Actor(Actor.Kind.TOKEN, TokenId.of(1).text(), "192.0.2.1") : TestStateMachine.SYSTEM;
             envelopes.add(StateCodec.encode(

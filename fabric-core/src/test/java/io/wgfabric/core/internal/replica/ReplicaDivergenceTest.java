@@ -18,15 +18,16 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.configs.NetmapPublisher;
+import io.wgfabric.core.internal.ipam.IpamCommands.ReserveAddress;
+import io.wgfabric.core.internal.keys.ClusterKeyring;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.core.internal.log.RaftRole;
 import io.wgfabric.core.internal.log.ReplicatedLog;
 import io.wgfabric.core.internal.log.ReplicatedStateMachine;
-import io.wgfabric.core.internal.manager.ClusterKeyring;
-import io.wgfabric.core.internal.manager.NetmapPublisher;
 import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
+import io.wgfabric.core.internal.state.FabricState;
 import io.wgfabric.core.internal.state.TestStateMachine;
-import io.wgfabric.core.internal.state.model.FabricState;
 import io.wgfabric.protocol.internal.crypto.SecretCipher;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -248,7 +249,7 @@ class ReplicaDivergenceTest {
 
     private CompletionStage<CommandOutcome> submit(String id) {
         int number = requests++;
-        Command command = new Command.ReserveAddress(Address.parse("10.0.0.9"), new NodeName("node-" + number));
+        Command command = new ReserveAddress(Address.parse("10.0.0.9"), new NodeName("node-" + number));
         return replica(id).submit(TestStateMachine.SYSTEM, new RequestId("request-" + number), command);
     }
 

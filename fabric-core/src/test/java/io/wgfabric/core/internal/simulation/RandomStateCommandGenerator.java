@@ -23,10 +23,43 @@ import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.node.TagGrant;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.OperatorRole;
+import io.wgfabric.core.internal.audit.AuditCommands.RecordRejection;
+import io.wgfabric.core.internal.cluster.ClusterCommands.BootstrapCluster;
 import io.wgfabric.core.internal.command.Command;
-import io.wgfabric.core.internal.command.InternalCommand;
+import io.wgfabric.core.internal.identity.IdentityCommands.AdmitWorkload;
+import io.wgfabric.core.internal.identity.IdentityCommands.EnrollNode;
+import io.wgfabric.core.internal.identity.IdentityCommands.ExpireSignIn;
+import io.wgfabric.core.internal.identity.IdentityCommands.LinkUser;
+import io.wgfabric.core.internal.identity.IdentityCommands.RemoveUser;
+import io.wgfabric.core.internal.identity.IdentityCommands.RenameUser;
+import io.wgfabric.core.internal.identity.IdentityCommands.RenewSignIn;
+import io.wgfabric.core.internal.identity.IdentityCommands.RestoreUser;
+import io.wgfabric.core.internal.identity.IdentityCommands.ResumeUser;
+import io.wgfabric.core.internal.identity.IdentityCommands.SetIdentityProvider;
+import io.wgfabric.core.internal.identity.IdentityCommands.SetNodeExpiry;
+import io.wgfabric.core.internal.identity.IdentityCommands.SetNodeOwner;
+import io.wgfabric.core.internal.identity.IdentityCommands.SetUserGroups;
+import io.wgfabric.core.internal.identity.IdentityCommands.SuspendUser;
+import io.wgfabric.core.internal.keys.KeyCommands.AdvanceRotation;
+import io.wgfabric.core.internal.keys.KeyCommands.PublishKey;
+import io.wgfabric.core.internal.keys.KeyCommands.RotateNodeKey;
+import io.wgfabric.core.internal.nodes.NodeCommands.EndQuarantine;
+import io.wgfabric.core.internal.nodes.NodeCommands.ExpireTag;
+import io.wgfabric.core.internal.nodes.NodeCommands.GrantTag;
+import io.wgfabric.core.internal.nodes.NodeCommands.JoinNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.QuarantineNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.ReleaseNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.RenameNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.TagNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.UpdateNode;
+import io.wgfabric.core.internal.services.ServiceCommands.RemoveService;
+import io.wgfabric.core.internal.services.ServiceCommands.SetNodeServices;
+import io.wgfabric.core.internal.services.ServiceCommands.SetService;
+import io.wgfabric.core.internal.state.FabricState;
 import io.wgfabric.core.internal.state.TestStateMachine;
-import io.wgfabric.core.internal.state.model.FabricState;
+import io.wgfabric.core.internal.tokens.TokenCommands.CreateToken;
+import io.wgfabric.core.internal.tokens.TokenCommands.RevokeToken;
 import io.wgfabric.protocol.internal.FeatureLevels;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -56,7 +89,7 @@ final class RandomStateCommandGenerator {
     private long tokenCount;
 
     static Command bootstrap() {
-        return new InternalCommand.BootstrapCluster(
+        return new BootstrapCluster(
                 ClusterId.of(1),
                 1,
                 List.of(Prefix.parse("10.0.0.0/27"), Prefix.parse("fd00::/64")),
@@ -85,16 +118,16 @@ final class RandomStateCommandGenerator {
         return new GeneratedCommand(
                 SYSTEM,
                 switch (roll) {
-                    case 12 -> new Command.RemoveNode(node.id(), "decommissioned");
+                    case 12 -> new RemoveNode(node.id(), "decommissioned");
                     case 13 ->
-                        new Command.QuarantineNode(
+                        new QuarantineNode(
                                 node.id(),
                                 "suspicious traffic",
                                 random.nextBoolean() ? null : Duration.ofHours(1 + random.nextInt(99)));
                     case 14 -> endQuarantine(nodes, node);
-                    case 15 -> new Command.RevokeToken(recentToken(random), random.nextInt(6) == 0);
-                    case 16 -> new InternalCommand.UpdateNode(node.id(), ENDPOINTS, node.services());
-                    case 17 -> new InternalCommand.RecordRejection("192.0.2.7", CommandRejection.Reason.NOT_ALLOWED, 1);
+                    case 15 -> new RevokeToken(recentToken(random), random.nextInt(6) == 0);
+                    case 16 -> new UpdateNode(node.id(), ENDPOINTS, node.services());
+                    case 17 -> new RecordRejection("192.0.2.7", CommandRejection.Reason.NOT_ALLOWED, 1);
                     default -> advanceRotation(nodes, node, random);
                 });
     }
@@ -102,10 +135,10 @@ final class RandomStateCommandGenerator {
     private static Command serviceCommand(Node node, SplittableRandom random) {
         NodeName service = pick(SERVICES, random);
         return switch (random.nextInt(12)) {
-            case 0 -> new Command.RemoveService(service);
-            case 1, 2, 3 -> new Command.SetService(service, pick(TAGS, random));
-            case 4 -> new Command.RenameNode(node.id(), SERVICES.get(0));
-            default -> new InternalCommand.SetNodeServices(node.id(), SERVICES);
+            case 0 -> new RemoveService(service);
+            case 1, 2, 3 -> new SetService(service, pick(TAGS, random));
+            case 4 -> new RenameNode(node.id(), SERVICES.get(0));
+            default -> new SetNodeServices(node.id(), SERVICES);
         };
     }
 
@@ -114,7 +147,7 @@ final class RandomStateCommandGenerator {
             return new GeneratedCommand(
                     SYSTEM,
                     random.nextInt(5) == 0
-                            ? new Command.SetIdentityProvider(null)
+                            ? new SetIdentityProvider(null)
                             : TestStateMachine.allowUserNodes(3, Duration.ofSeconds(10 + random.nextInt(200))));
         }
         Actor actor = randomUser(random);
@@ -133,32 +166,32 @@ final class RandomStateCommandGenerator {
             return new GeneratedCommand(
                     actor,
                     roll < 7
-                            ? new InternalCommand.EnrollNode(TokenId.of(++tokenCount), NodeRole.PEER)
-                            : new InternalCommand.RenewSignIn(owned));
+                            ? new EnrollNode(TokenId.of(++tokenCount), NodeRole.PEER)
+                            : new RenewSignIn(owned));
         }
         User user = pick(List.copyOf(state.access().users().values()), random);
 
         return new GeneratedCommand(
                 SYSTEM,
                 switch (roll) {
-                    case 8 -> new InternalCommand.ExpireSignIn(owned);
-                    case 9 -> new Command.RenameUser(user.id(), pick(NAMES, random) + random.nextInt(2));
-                    case 10 -> new Command.RemoveUser(user.id(), random.nextBoolean());
-                    case 11, 12 -> new Command.RestoreUser(user.id());
+                    case 8 -> new ExpireSignIn(owned);
+                    case 9 -> new RenameUser(user.id(), pick(NAMES, random) + random.nextInt(2));
+                    case 10 -> new RemoveUser(user.id(), random.nextBoolean());
+                    case 11, 12 -> new RestoreUser(user.id());
                     case 13 ->
                         random.nextInt(3) == 0
-                                ? new Command.SuspendUser(user.id(), "stolen")
-                                : new Command.ResumeUser(user.id());
+                                ? new SuspendUser(user.id(), "stolen")
+                                : new ResumeUser(user.id());
                     case 14 ->
-                        new Command.LinkUser(
+                        new LinkUser(
                                 user.id(),
                                 Objects.requireNonNull(actor.user()).issuer(),
                                 actor.user().subject());
-                    case 15 -> new Command.SetNodeOwner(node.id(), random.nextBoolean() ? user.id() : null);
-                    case 16 -> new Command.SetNodeExpiry(owned, Duration.ofSeconds(random.nextInt(10)));
+                    case 15 -> new SetNodeOwner(node.id(), random.nextBoolean() ? user.id() : null);
+                    case 16 -> new SetNodeExpiry(owned, Duration.ofSeconds(random.nextInt(10)));
                     default ->
                         user.isLocal()
-                                ? new Command.SetUserGroups(user.id(), groups)
+                                ? new SetUserGroups(user.id(), groups)
                                 : TestStateMachine.recheck(
                                         user, pick(List.of(ProviderAccount.CheckResult.values()), random), groups);
                 });
@@ -170,13 +203,13 @@ final class RandomStateCommandGenerator {
         int roll = random.nextInt(8);
         if (roll == 0 && !state.access().tagGrants().isEmpty()) {
             TagGrant grant = pick(state.access().tagGrants(), random);
-            return new GeneratedCommand(SYSTEM, new InternalCommand.ExpireTag(grant.node(), grant.tag()));
+            return new GeneratedCommand(SYSTEM, new ExpireTag(grant.node(), grant.tag()));
         }
         if (roll == 1 && !state.access().joinRules().isEmpty()) {
             Instant version = state.access().joinRules().get(0).provenance().created();
             return new GeneratedCommand(
                     SYSTEM,
-                    new InternalCommand.AdmitWorkload(
+                    new AdmitWorkload(
                             TokenId.of(++tokenCount),
                             "ci",
                             version,
@@ -189,9 +222,9 @@ final class RandomStateCommandGenerator {
                     case 1, 2 -> TestStateMachine.setJoinRule(tag);
                     case 3 ->
                         TestStateMachine.createOwnedToken(++tokenCount, pick(NAMES, random), TreePSet.singleton(tag));
-                    case 4 -> new Command.TagNode(node.id(), TreePSet.singleton(tag));
+                    case 4 -> new TagNode(node.id(), TreePSet.singleton(tag));
                     default ->
-                        new Command.GrantTag(node.id(), tag, Duration.ofSeconds(1 + random.nextInt(60)), "incident");
+                        new GrantTag(node.id(), tag, Duration.ofSeconds(1 + random.nextInt(60)), "incident");
                 });
     }
 
@@ -205,7 +238,7 @@ final class RandomStateCommandGenerator {
     }
 
     private Command createToken(SplittableRandom random) {
-        return new InternalCommand.CreateToken(
+        return new CreateToken(
                 TokenId.of(++tokenCount),
                 random.nextInt(6) == 0 ? NodeRole.MGMT : NodeRole.PEER,
                 null,
@@ -232,7 +265,7 @@ final class RandomStateCommandGenerator {
         TokenId token = recentToken(random);
         long number = ++nodeCount;
         NodeRole role = random.nextInt(8) == 0 ? NodeRole.MGMT : NodeRole.PEER;
-        InternalCommand.JoinNode join = new InternalCommand.JoinNode(
+        JoinNode join = new JoinNode(
                 token,
                 NodeId.of(number),
                 role,
@@ -257,11 +290,11 @@ final class RandomStateCommandGenerator {
             if (node.isQuarantined()) {
                 Instant until = node.status().until();
                 return until == null
-                        ? new Command.ReleaseNode(node.id())
-                        : new InternalCommand.EndQuarantine(node.id(), until);
+                        ? new ReleaseNode(node.id())
+                        : new EndQuarantine(node.id(), until);
             }
         }
-        return new Command.RotateNodeKey(fallback.id());
+        return new RotateNodeKey(fallback.id());
     }
 
     private static Command advanceRotation(List<Node> nodes, Node fallback, SplittableRandom random) {
@@ -270,13 +303,13 @@ final class RandomStateCommandGenerator {
             if (rotation != null) {
                 return switch (rotation.phase()) {
                     case REKEY_SPARE ->
-                        new InternalCommand.PublishKey(node.id(), InterfaceSlot.SPARE, key(random.nextLong()));
+                        new PublishKey(node.id(), InterfaceSlot.SPARE, key(random.nextLong()));
                     case REKEY_MAIN ->
-                        new InternalCommand.PublishKey(node.id(), InterfaceSlot.MAIN, key(random.nextLong()));
-                    default -> new InternalCommand.AdvanceRotation(node.id(), rotation.phase(), random.nextInt(5) == 0);
+                        new PublishKey(node.id(), InterfaceSlot.MAIN, key(random.nextLong()));
+                    default -> new AdvanceRotation(node.id(), rotation.phase(), random.nextInt(5) == 0);
                 };
             }
         }
-        return new Command.RotateNodeKey(fallback.id());
+        return new RotateNodeKey(fallback.id());
     }
 }

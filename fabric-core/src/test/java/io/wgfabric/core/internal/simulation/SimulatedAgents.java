@@ -7,7 +7,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.core.internal.replica.ReplicatedStateView;
-import io.wgfabric.core.internal.state.model.FabricState;
+import io.wgfabric.core.internal.state.FabricState;
 import io.wgfabric.protocol.internal.netmap.Netmap;
 import java.util.ArrayList;
 import java.util.List;

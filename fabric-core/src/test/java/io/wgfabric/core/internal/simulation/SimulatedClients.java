@@ -7,8 +7,8 @@ import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
-import io.wgfabric.core.internal.command.InternalCommand;
-import io.wgfabric.core.internal.state.model.FabricState;
+import io.wgfabric.core.internal.nodes.NodeCommands.JoinNode;
+import io.wgfabric.core.internal.state.FabricState;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -74,7 +74,7 @@ final class SimulatedClients {
         cluster.checker.checkResponse(request.actor(), request.id(), outcome);
         if (pending.remove(request)
                 && outcome instanceof CommandOutcome.Accepted
-                && request.command() instanceof InternalCommand.JoinNode join) {
+                && request.command() instanceof JoinNode join) {
             agents.add(join.node(), outcome.revision());
         }
     }

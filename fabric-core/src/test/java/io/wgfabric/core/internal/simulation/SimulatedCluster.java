@@ -2,9 +2,9 @@ package io.wgfabric.core.internal.simulation;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.core.internal.codec.StateCodec;
+import io.wgfabric.core.internal.state.CommandEnvelope;
+import io.wgfabric.core.internal.state.FabricState;
 import io.wgfabric.core.internal.state.FabricStateMachine;
-import io.wgfabric.core.internal.state.model.CommandEnvelope;
-import io.wgfabric.core.internal.state.model.FabricState;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

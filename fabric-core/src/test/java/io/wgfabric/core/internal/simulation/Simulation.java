@@ -1,7 +1,7 @@
 package io.wgfabric.core.internal.simulation;
 
 import io.wgfabric.core.internal.presence.ClusterClock;
-import io.wgfabric.core.internal.state.model.FabricState;
+import io.wgfabric.core.internal.state.FabricState;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -62,7 +62,7 @@ class SimulationMutationTest {
                         "diverged"),
                 mutant(
                         "audit hash omits the previous entry",
-                        CORE + "state/model/AuditLogHashChain.java",
+                        CORE + "audit/AuditLogHashChain.java",
                         "hash(lastHash, number, next)",
                         "hash(INITIAL_HASH, number, next)",
                         "audit chain is broken"),
@@ -74,13 +74,13 @@ class SimulationMutationTest {
                         "exceeded its use limit"),
                 mutant(
                         "leased address stays free",
-                        CORE + "state/model/AddressAllocator.java",
+                        CORE + "ipam/AddressAllocator.java",
                         "queueWithout(address), free.minus(address));",
                         "queueWithout(address), free);",
                         "is assigned to two nodes"),
                 mutant(
                         "restore loses the address holds",
-                        CORE + "state/model/AddressAllocator.java",
+                        CORE + "ipam/AddressAllocator.java",
                         "new AddressAllocator(addressPools, leases, holds,",
                         "new AddressAllocator(addressPools, leases, TreePMap.empty(),",
                         "restored a different state"),
@@ -98,13 +98,13 @@ class SimulationMutationTest {
                         "token expired early"),
                 mutant(
                         "quarantine duration is ignored",
-                        CORE + "state/NodeQuarantineHandler.java",
+                        CORE + "nodes/NodeQuarantineHandler.java",
                         "|| tx.time.isBefore(command.until())",
                         "",
                         "quarantine ended early"),
                 mutant(
                         "nodes do not follow their owner",
-                        CORE + "state/NodeOwnerHandler.java",
+                        CORE + "identity/NodeOwnerHandler.java",
                         "updated = node.withOwner(user.toOwner(expires));",
                         "updated = node;",
                         "stale copy of its owner"),

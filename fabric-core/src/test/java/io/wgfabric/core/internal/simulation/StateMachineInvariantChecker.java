@@ -20,15 +20,17 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.NodeOwner;
 import io.wgfabric.api.node.TagGrant;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.internal.audit.AuditLogHashChain;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
-import io.wgfabric.core.internal.command.InternalCommand;
+import io.wgfabric.core.internal.identity.AccessTable;
+import io.wgfabric.core.internal.nodes.NodeCommands.EndQuarantine;
+import io.wgfabric.core.internal.nodes.NodeCommands.JoinNode;
+import io.wgfabric.core.internal.state.CommandEnvelope;
+import io.wgfabric.core.internal.state.FabricState;
 import io.wgfabric.core.internal.state.FabricStateMachine.ApplyResult;
-import io.wgfabric.core.internal.state.model.AccessTable;
-import io.wgfabric.core.internal.state.model.AuditLogHashChain;
-import io.wgfabric.core.internal.state.model.CommandEnvelope;
-import io.wgfabric.core.internal.state.model.FabricState;
+import io.wgfabric.core.internal.tokens.TokenCommands.CreateToken;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -95,7 +97,7 @@ final class StateMachineInvariantChecker {
         assertFalse(after.time().isAfter(trueTime), "cluster time " + after.time() + " is ahead of " + trueTime);
         checkNoEarlyExpiry(envelope.command(), result.outcome());
         if (result.outcome() instanceof CommandOutcome.Accepted
-                && envelope.command() instanceof InternalCommand.JoinNode join) {
+                && envelope.command() instanceof JoinNode join) {
             checkTokenUses(Objects.requireNonNull(join.token()), after);
             checkUniqueAddresses(after);
         }
@@ -188,15 +190,15 @@ final class StateMachineInvariantChecker {
     /** Checks that nothing with a lifetime of hours expires, however wrong one manager's clock is. */
     private void checkNoEarlyExpiry(Command command, CommandOutcome outcome) {
         if (outcome instanceof CommandOutcome.Rejected rejected) {
-            if (command instanceof InternalCommand.JoinNode join
+            if (command instanceof JoinNode join
                     && rejected.rejection().reason() == CommandRejection.Reason.TOKEN_EXPIRED) {
                 assertFalse(longLivedTokens.contains(join.token()), "token expired early: " + join.token());
             }
-        } else if (command instanceof InternalCommand.CreateToken create
+        } else if (command instanceof CreateToken create
                 && create.ttl().compareTo(LONG_TTL) >= 0) {
             longLivedTokens.add(create.token());
         } else {
-            assertFalse(command instanceof InternalCommand.EndQuarantine, () -> "quarantine ended early: " + command);
+            assertFalse(command instanceof EndQuarantine, () -> "quarantine ended early: " + command);
         }
     }
 

@@ -4,9 +4,7 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.internal.state.Cluster;
 import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.internal.state.model.AuditLogHashChain;
-import io.wgfabric.core.internal.state.model.FabricState;
-import io.wgfabric.core.internal.state.model.IdempotencyTable;
+import io.wgfabric.core.internal.audit.AuditLogHashChain;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.TreePMap;
@@ -15,7 +13,7 @@ import org.pcollections.TreePMap;
 public final class ClusterStateFixtures {
     private ClusterStateFixtures() {}
 
-    static StateTransaction transaction(FabricState state) {
+    public static StateTransaction transaction(FabricState state) {
         return new StateTransaction(state, state.revision(), state.time(), Actor.system("test"));
     }
 
@@ -25,15 +23,15 @@ public final class ClusterStateFixtures {
         return tx.toState(state.requests(), state.audit(), state.nodeAudit());
     }
 
-    static FabricState with(FabricState state, TreePMap<String, Bytes> secrets) {
+    public static FabricState with(FabricState state, TreePMap<String, Bytes> secrets) {
         return modify(state, tx -> tx.secrets = secrets);
     }
 
-    static FabricState with(FabricState state, Operator operator) {
+    public static FabricState with(FabricState state, Operator operator) {
         return modify(state, tx -> tx.operators = tx.operators.plus(operator.id(), operator));
     }
 
-    static FabricState with(FabricState state, IdempotencyTable requests) {
+    public static FabricState with(FabricState state, IdempotencyTable requests) {
         return transaction(state).toState(requests, state.audit(), state.nodeAudit());
     }
 

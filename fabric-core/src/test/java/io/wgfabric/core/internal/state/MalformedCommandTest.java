@@ -29,13 +29,56 @@ import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.OperatorRole;
+import io.wgfabric.core.internal.audit.AuditCommands.RecordRejection;
+import io.wgfabric.core.internal.cluster.ClusterCommands.BootstrapCluster;
+import io.wgfabric.core.internal.cluster.ClusterCommands.DownloadBackup;
 import io.wgfabric.core.internal.codec.CodecException;
 import io.wgfabric.core.internal.codec.GoldenFileFixtures;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
-import io.wgfabric.core.internal.command.InternalCommand;
-import io.wgfabric.core.internal.state.model.CommandEnvelope;
+import io.wgfabric.core.internal.identity.IdentityCommands.AdmitWorkload;
+import io.wgfabric.core.internal.identity.IdentityCommands.CreateOperator;
+import io.wgfabric.core.internal.identity.IdentityCommands.EnrollNode;
+import io.wgfabric.core.internal.identity.IdentityCommands.ExpireSignIn;
+import io.wgfabric.core.internal.identity.IdentityCommands.LinkUser;
+import io.wgfabric.core.internal.identity.IdentityCommands.OpenSession;
+import io.wgfabric.core.internal.identity.IdentityCommands.RecheckUsers;
+import io.wgfabric.core.internal.identity.IdentityCommands.RecordCredentialUse;
+import io.wgfabric.core.internal.identity.IdentityCommands.RemoveUser;
+import io.wgfabric.core.internal.identity.IdentityCommands.RenameUser;
+import io.wgfabric.core.internal.identity.IdentityCommands.RenewSignIn;
+import io.wgfabric.core.internal.identity.IdentityCommands.RestoreUser;
+import io.wgfabric.core.internal.identity.IdentityCommands.ResumeUser;
+import io.wgfabric.core.internal.identity.IdentityCommands.RevokeOperator;
+import io.wgfabric.core.internal.identity.IdentityCommands.SetNodeExpiry;
+import io.wgfabric.core.internal.identity.IdentityCommands.SetNodeOwner;
+import io.wgfabric.core.internal.identity.IdentityCommands.SetUserGroups;
+import io.wgfabric.core.internal.identity.IdentityCommands.SuspendUser;
+import io.wgfabric.core.internal.identity.IdentityCommands.UserCheck;
+import io.wgfabric.core.internal.keys.KeyCommands.ActivateSigningKey;
+import io.wgfabric.core.internal.keys.KeyCommands.AdvanceRotation;
+import io.wgfabric.core.internal.keys.KeyCommands.PublishKey;
+import io.wgfabric.core.internal.keys.KeyCommands.RetireSigningKey;
+import io.wgfabric.core.internal.keys.KeyCommands.RotateNodeKey;
+import io.wgfabric.core.internal.keys.KeyCommands.RotateSealingKey;
+import io.wgfabric.core.internal.keys.KeyCommands.RotateSigningKey;
+import io.wgfabric.core.internal.managers.ManagerCommands.RaiseFeatureLevel;
+import io.wgfabric.core.internal.managers.ManagerCommands.RecoverCluster;
+import io.wgfabric.core.internal.mesh.MeshCommands.SetMeshSettings;
+import io.wgfabric.core.internal.mesh.MeshCommands.SetPresharedKeys;
+import io.wgfabric.core.internal.nodes.NodeCommands.ApproveNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.EndQuarantine;
+import io.wgfabric.core.internal.nodes.NodeCommands.ExpireTag;
+import io.wgfabric.core.internal.nodes.NodeCommands.GrantTag;
+import io.wgfabric.core.internal.nodes.NodeCommands.QuarantineNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.ReleaseNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.UpdateNode;
+import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
+import io.wgfabric.core.internal.routes.RouteCommands.ApproveRoutes;
+import io.wgfabric.core.internal.routes.RouteCommands.SetHub;
+import io.wgfabric.core.internal.tokens.TokenCommands.RevokeToken;
 import io.wgfabric.protocol.internal.codec.Json;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -61,7 +104,7 @@ class MalformedCommandTest {
     static Stream<Command> commands() {
         NodeEndpoints endpoints = new NodeEndpoints(List.of(), 51820, 51821);
         return Stream.of(
-                new InternalCommand.BootstrapCluster(
+                new BootstrapCluster(
                         ClusterId.of(2),
                         1,
                         List.of(Prefix.parse("10.0.0.0/24")),
@@ -70,62 +113,62 @@ class MalformedCommandTest {
                         new TreeMap<>(),
                         new Operator(OperatorId.of(1), "admin", OperatorRole.ADMIN, Bytes.of(new byte[32]))),
                 new TestStateMachine().createToken(5, NodeRole.PEER, 1),
-                new Command.RevokeToken(TokenId.of(1), true),
+                new RevokeToken(TokenId.of(1), true),
                 TestStateMachine.joinNode(TokenId.of(1), 9, NodeRole.PEER),
-                new InternalCommand.UpdateNode(NodeId.of(1), endpoints, null),
-                new Command.RemoveNode(NodeId.of(1), "gone"),
-                new Command.QuarantineNode(NodeId.of(1), "lost"),
-                new Command.ReleaseNode(NodeId.of(1)),
-                new Command.RotateNodeKey(NodeId.of(1)),
-                new InternalCommand.PublishKey(NodeId.of(1), InterfaceSlot.SPARE, TestStateMachine.key(77)),
-                new InternalCommand.AdvanceRotation(NodeId.of(1), KeyRotation.Phase.MOVE_OUT, false),
-                new InternalCommand.RecordRejection("join", CommandRejection.Reason.TOKEN_MALFORMED, 3),
-                new InternalCommand.RaiseFeatureLevel(2),
-                new InternalCommand.RecoverCluster(2, NodeId.of(1), "two disks failed"),
-                new InternalCommand.RotateSealingKey(
+                new UpdateNode(NodeId.of(1), endpoints, null),
+                new RemoveNode(NodeId.of(1), "gone"),
+                new QuarantineNode(NodeId.of(1), "lost"),
+                new ReleaseNode(NodeId.of(1)),
+                new RotateNodeKey(NodeId.of(1)),
+                new PublishKey(NodeId.of(1), InterfaceSlot.SPARE, TestStateMachine.key(77)),
+                new AdvanceRotation(NodeId.of(1), KeyRotation.Phase.MOVE_OUT, false),
+                new RecordRejection("join", CommandRejection.Reason.TOKEN_MALFORMED, 3),
+                new RaiseFeatureLevel(2),
+                new RecoverCluster(2, NodeId.of(1), "two disks failed"),
+                new RotateSealingKey(
                         2,
                         new TreeMap<>(Map.of("token-key", Bytes.of(new byte[9]))),
                         new TreeMap<>(Map.of(NodeId.of(1), Bytes.of(new byte[9])))),
-                new Command.CreateOperator(
+                new CreateOperator(
                         new Operator(OperatorId.of(2), "second", OperatorRole.VIEWER, Bytes.of(new byte[32]))),
-                new Command.RevokeOperator(OperatorId.of(1)),
-                new Command.ApproveNode(NodeId.of(1)),
-                new InternalCommand.EndQuarantine(NodeId.of(1), TestStateMachine.START),
-                new InternalCommand.RotateSigningKey(
+                new RevokeOperator(OperatorId.of(1)),
+                new ApproveNode(NodeId.of(1)),
+                new EndQuarantine(NodeId.of(1), TestStateMachine.START),
+                new RotateSigningKey(
                         SigningKeyType.TOKEN, 2, 1, Bytes.of(new byte[9]), Bytes.of(new byte[9])),
-                new InternalCommand.ActivateSigningKey(SigningKeyType.TOKEN, 2),
-                new Command.RetireSigningKey(SigningKeyType.TOKEN, 1),
-                new Command.SetMeshSettings(new MeshSettings(Topology.HUB, Duration.ofDays(30))),
-                new InternalCommand.SetPresharedKeys(1, 1, Bytes.of(new byte[9])),
+                new ActivateSigningKey(SigningKeyType.TOKEN, 2),
+                new RetireSigningKey(SigningKeyType.TOKEN, 1),
+                new SetMeshSettings(new MeshSettings(Topology.HUB, Duration.ofDays(30))),
+                new SetPresharedKeys(1, 1, Bytes.of(new byte[9])),
                 TestStateMachine.allowUserNodes(1, Duration.ofDays(1)),
                 TestStateMachine.createOwnedToken(5, "bob", STAFF),
                 TestStateMachine.signIn(ALICE, STAFF),
                 TestStateMachine.setJoinRule("other"),
-                new InternalCommand.AdmitWorkload(
+                new AdmitWorkload(
                         TokenId.of(5), "ci", TestStateMachine.START, "job", TestStateMachine.START.plusSeconds(60)),
-                new InternalCommand.EnrollNode(TokenId.of(5), NodeRole.PEER),
-                new InternalCommand.RenewSignIn(NodeId.of(1)),
-                new InternalCommand.ExpireSignIn(NodeId.of(1)),
-                new InternalCommand.RecheckUsers(List.of(new InternalCommand.UserCheck(
+                new EnrollNode(TokenId.of(5), NodeRole.PEER),
+                new RenewSignIn(NodeId.of(1)),
+                new ExpireSignIn(NodeId.of(1)),
+                new RecheckUsers(List.of(new UserCheck(
                         ALICE.id(), SESSION, ProviderAccount.CheckResult.CONFIRMED, STAFF, Bytes.of(new byte[9])))),
-                new Command.SuspendUser(BOB, "stolen"),
-                new Command.ResumeUser(BOB),
-                new Command.LinkUser(BOB, "https://sso.example.net", "17"),
-                new Command.SetNodeOwner(NodeId.of(1), BOB),
-                new Command.SetNodeExpiry(NodeId.of(1), Duration.ofHours(1)),
-                new InternalCommand.OpenSession(),
-                new InternalCommand.DownloadBackup(),
-                new Command.RemoveUser(BOB, true),
-                new Command.RestoreUser(BOB),
-                new Command.RenameUser(BOB, "robert"),
-                new Command.SetUserGroups(BOB, STAFF),
-                new Command.GrantTag(NodeId.of(1), "db", Duration.ofHours(1), "incident"),
-                new InternalCommand.ExpireTag(NodeId.of(1), "db"),
-                new Command.CreateOperator(GoldenFileFixtures.LIMITED_OPERATOR, "bob", Duration.ofDays(1), "CI"),
-                new InternalCommand.RecordCredentialUse(OperatorId.of(1), TestStateMachine.START),
-                new Command.SetHub(NodeId.of(1), true),
-                new InternalCommand.AdvertiseRoutes(NodeId.of(1), List.of(Prefix.parse("192.168.7.0/24"))),
-                new Command.ApproveRoutes(NodeId.of(1), List.of(Prefix.parse("192.168.7.0/24"))));
+                new SuspendUser(BOB, "stolen"),
+                new ResumeUser(BOB),
+                new LinkUser(BOB, "https://sso.example.net", "17"),
+                new SetNodeOwner(NodeId.of(1), BOB),
+                new SetNodeExpiry(NodeId.of(1), Duration.ofHours(1)),
+                new OpenSession(),
+                new DownloadBackup(),
+                new RemoveUser(BOB, true),
+                new RestoreUser(BOB),
+                new RenameUser(BOB, "robert"),
+                new SetUserGroups(BOB, STAFF),
+                new GrantTag(NodeId.of(1), "db", Duration.ofHours(1), "incident"),
+                new ExpireTag(NodeId.of(1), "db"),
+                new CreateOperator(GoldenFileFixtures.LIMITED_OPERATOR, "bob", Duration.ofDays(1), "CI"),
+                new RecordCredentialUse(OperatorId.of(1), TestStateMachine.START),
+                new SetHub(NodeId.of(1), true),
+                new AdvertiseRoutes(NodeId.of(1), List.of(Prefix.parse("192.168.7.0/24"))),
+                new ApproveRoutes(NodeId.of(1), List.of(Prefix.parse("192.168.7.0/24"))));
     }
 
     @ParameterizedTest
@@ -138,7 +181,7 @@ class MalformedCommandTest {
         machine.commit(TestStateMachine.setJoinRule("ci"));
         machine.commit(TestStateMachine.createOwnedToken(1, "bob", STAFF));
         machine.join(TokenId.of(1), 1).orThrow();
-        machine.commit(new Command.RotateNodeKey(NodeId.of(1)));
+        machine.commit(new RotateNodeKey(NodeId.of(1)));
         for (Actor actor : List.of(SYSTEM, ALICE)) {
             applyWithoutEachField(
                     machine, TestStateMachine.envelope(machine.now, actor, new RequestId("damaged"), command));
@@ -208,8 +251,8 @@ class MalformedCommandTest {
         machine.join(token, 1).orThrow();
         RequestId id = new RequestId("rotation:" + NodeId.of(1) + ":MOVE_OUT:57");
         Actor peer = peerActor(1);
-        machine.apply(peer, id, new Command.RotateNodeKey(NodeId.of(1))).orThrow();
-        CommandOutcome outcome = machine.apply(SYSTEM, id, new Command.RevokeToken(token, false));
+        machine.apply(peer, id, new RotateNodeKey(NodeId.of(1))).orThrow();
+        CommandOutcome outcome = machine.apply(SYSTEM, id, new RevokeToken(token, false));
         assertInstanceOf(CommandOutcome.Accepted.class, outcome);
         assertEquals(1, machine.state.nodes().size());
     }

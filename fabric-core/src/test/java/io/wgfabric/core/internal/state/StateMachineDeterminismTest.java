@@ -19,12 +19,23 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.internal.audit.AuditLogHashChain;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
-import io.wgfabric.core.internal.command.InternalCommand;
-import io.wgfabric.core.internal.state.model.AuditLogHashChain;
-import io.wgfabric.core.internal.state.model.CommandEnvelope;
-import io.wgfabric.core.internal.state.model.FabricState;
+import io.wgfabric.core.internal.ipam.IpamCommands.AddPool;
+import io.wgfabric.core.internal.ipam.IpamCommands.ReleaseAddress;
+import io.wgfabric.core.internal.ipam.IpamCommands.ReserveAddress;
+import io.wgfabric.core.internal.keys.KeyCommands.AdvanceRotation;
+import io.wgfabric.core.internal.keys.KeyCommands.PublishKey;
+import io.wgfabric.core.internal.keys.KeyCommands.RotateNodeKey;
+import io.wgfabric.core.internal.managers.ManagerCommands.RecoverCluster;
+import io.wgfabric.core.internal.nodes.NodeCommands.ApproveNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.EndQuarantine;
+import io.wgfabric.core.internal.nodes.NodeCommands.QuarantineNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.ReleaseNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
+import io.wgfabric.core.internal.tokens.TokenCommands.CreateToken;
+import io.wgfabric.core.internal.tokens.TokenCommands.RevokeToken;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -76,26 +87,26 @@ class StateMachineDeterminismTest {
         Command command;
         switch (random.nextInt(12)) {
             case 0 -> {
-                InternalCommand.CreateToken template = machine.createToken(random.nextInt(12), role, random.nextInt(4));
+                CreateToken template = machine.createToken(random.nextInt(12), role, random.nextInt(4));
                 command = random.nextBoolean() ? template : withApproval(template);
             }
-            case 1 -> command = new Command.RevokeToken(token, random.nextInt(6) == 0);
+            case 1 -> command = new RevokeToken(token, random.nextInt(6) == 0);
             case 2, 3, 4 -> {
                 actor = new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.9");
                 command = TestStateMachine.joinNode(token, random.nextInt(90), role);
             }
             case 5 ->
                 command = random.nextInt(10) == 0
-                        ? new InternalCommand.RecoverCluster(
+                        ? new RecoverCluster(
                                 Objects.requireNonNull(machine.state.cluster()).epoch() + random.nextInt(2),
                                 node,
                                 "random")
-                        : new Command.RemoveNode(node, "random");
+                        : new RemoveNode(node, "random");
             case 6 ->
-                command = new Command.QuarantineNode(
+                command = new QuarantineNode(
                         node, "random", random.nextBoolean() ? null : Duration.ofSeconds(1 + random.nextInt(900)));
             case 7 -> command = randomActivation(random, machine.state, node);
-            case 8 -> command = new Command.RotateNodeKey(node);
+            case 8 -> command = new RotateNodeKey(node);
             case 9, 10 -> command = randomAddressCommand(random);
             default -> command = randomRotationStep(random, machine.state, node);
         }
@@ -109,16 +120,16 @@ class StateMachineDeterminismTest {
                 ? Prefix.parse("fd00::/64").at(random.nextInt(40))
                 : Prefix.parse("10.0.0.0/26").at(random.nextInt(64));
         return switch (random.nextInt(8)) {
-            case 0 -> new Command.AddPool(Prefix.parse("10.0." + random.nextInt(4) + ".64/29"));
-            case 1, 2, 3 -> new Command.ReserveAddress(address, new NodeName("node" + random.nextInt(90)));
-            case 4, 5, 6 -> new Command.ReleaseAddress(address);
+            case 0 -> new AddPool(Prefix.parse("10.0." + random.nextInt(4) + ".64/29"));
+            case 1, 2, 3 -> new ReserveAddress(address, new NodeName("node" + random.nextInt(90)));
+            case 4, 5, 6 -> new ReleaseAddress(address);
             default -> new TestStateMachine().createTokenWithAddress(random.nextInt(12), address);
         };
     }
 
-    private static Command withApproval(InternalCommand.CreateToken base) {
+    private static Command withApproval(CreateToken base) {
         Duration grace = Duration.ofSeconds(90);
-        return new InternalCommand.CreateToken(
+        return new CreateToken(
                 base.token(),
                 base.role(),
                 null,
@@ -139,14 +150,14 @@ class StateMachineDeterminismTest {
         List<Node> inactive =
                 state.nodes().values().stream().filter(node -> !node.isActive()).toList();
         if (inactive.isEmpty()) {
-            return new Command.ReleaseNode(fallback);
+            return new ReleaseNode(fallback);
         }
         Node node = inactive.get(random.nextInt(inactive.size()));
         if (node.isPending()) {
-            return new Command.ApproveNode(node.id());
+            return new ApproveNode(node.id());
         }
         Instant until = node.status().until();
-        return until == null ? new Command.ReleaseNode(node.id()) : new InternalCommand.EndQuarantine(node.id(), until);
+        return until == null ? new ReleaseNode(node.id()) : new EndQuarantine(node.id(), until);
     }
 
     private static Command randomRotationStep(Random random, FabricState state, NodeId fallback) {
@@ -154,19 +165,19 @@ class StateMachineDeterminismTest {
                 .filter(node -> node.rotation() != null)
                 .toList();
         if (rotating.isEmpty()) {
-            return new Command.RotateNodeKey(fallback);
+            return new RotateNodeKey(fallback);
         }
         Node node = rotating.get(random.nextInt(rotating.size()));
         KeyRotation rotation = node.rotation();
         if (rotation == null || random.nextInt(10) == 0) {
-            return new InternalCommand.AdvanceRotation(node.id(), KeyRotation.Phase.MOVE_OUT, random.nextBoolean());
+            return new AdvanceRotation(node.id(), KeyRotation.Phase.MOVE_OUT, random.nextBoolean());
         }
         return switch (rotation.phase()) {
             case REKEY_SPARE ->
-                new InternalCommand.PublishKey(node.id(), InterfaceSlot.SPARE, TestStateMachine.key(random.nextLong()));
+                new PublishKey(node.id(), InterfaceSlot.SPARE, TestStateMachine.key(random.nextLong()));
             case REKEY_MAIN ->
-                new InternalCommand.PublishKey(node.id(), InterfaceSlot.MAIN, TestStateMachine.key(random.nextLong()));
-            default -> new InternalCommand.AdvanceRotation(node.id(), rotation.phase(), random.nextInt(5) == 0);
+                new PublishKey(node.id(), InterfaceSlot.MAIN, TestStateMachine.key(random.nextLong()));
+            default -> new AdvanceRotation(node.id(), rotation.phase(), random.nextInt(5) == 0);
         };
     }
 

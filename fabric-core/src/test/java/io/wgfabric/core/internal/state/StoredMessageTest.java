@@ -12,9 +12,11 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.core.internal.audit.AuditLogHashChain;
 import io.wgfabric.core.internal.codec.StateCodec;
-import io.wgfabric.core.internal.command.Command;
-import io.wgfabric.core.internal.state.model.AuditLogHashChain;
+import io.wgfabric.core.internal.nodes.NodeCommands.ReleaseNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
+import io.wgfabric.core.internal.tokens.TokenCommands.RevokeToken;
 import io.wgfabric.protocol.internal.codec.Json;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -30,9 +32,9 @@ class StoredMessageTest {
     @Test
     void snapshotContainsNoWording() {
         machine.join(machine.token(1, NodeRole.PEER, 1), 1).orThrow();
-        machine.commit(new Command.RevokeToken(TokenId.of(1), true));
+        machine.commit(new RevokeToken(TokenId.of(1), true));
         String rejection = TestStateMachine.messageOf(
-                machine.apply(TestStateMachine.SYSTEM, new Command.ReleaseNode(NodeId.of(9))));
+                machine.apply(TestStateMachine.SYSTEM, new ReleaseNode(NodeId.of(9))));
 
         String snapshot = new String(StateCodec.encode(machine.state), StandardCharsets.UTF_8);
 
@@ -44,7 +46,7 @@ class StoredMessageTest {
     @Test
     void removalReasonIsStoredAsItsCode() {
         machine.join(machine.token(1, NodeRole.PEER, 1), 1).orThrow();
-        machine.commit(new Command.RemoveNode(NodeId.of(1), MessageCode.EPHEMERAL_NODE_OFFLINE.with(60)));
+        machine.commit(new RemoveNode(NodeId.of(1), MessageCode.EPHEMERAL_NODE_OFFLINE.with(60)));
 
         String snapshot = new String(StateCodec.encode(machine.state), StandardCharsets.UTF_8);
 

@@ -31,13 +31,19 @@ import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.OperatorRole;
+import io.wgfabric.core.internal.cluster.ClusterCommands.BootstrapCluster;
 import io.wgfabric.core.internal.codec.StateCodec;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
-import io.wgfabric.core.internal.command.Fabric;
-import io.wgfabric.core.internal.command.InternalCommand;
-import io.wgfabric.core.internal.state.model.CommandEnvelope;
-import io.wgfabric.core.internal.state.model.FabricState;
+import io.wgfabric.core.internal.command.StateReplica;
+import io.wgfabric.core.internal.identity.IdentityCommands.RecheckUsers;
+import io.wgfabric.core.internal.identity.IdentityCommands.SetIdentityProvider;
+import io.wgfabric.core.internal.identity.IdentityCommands.SetJoinRules;
+import io.wgfabric.core.internal.identity.IdentityCommands.SignInUser;
+import io.wgfabric.core.internal.identity.IdentityCommands.UserCheck;
+import io.wgfabric.core.internal.nodes.NodeCommands.JoinNode;
+import io.wgfabric.core.internal.policy.PolicyCommands.SetPolicy;
+import io.wgfabric.core.internal.tokens.TokenCommands.CreateToken;
 import io.wgfabric.protocol.internal.FeatureLevels;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -59,8 +65,8 @@ public final class TestStateMachine {
     public static final Bytes MANAGER_KEY = Bytes.of(new byte[ManagerEndpoints.KEY_BYTES]);
     public static final Actor SYSTEM = Actor.system("test");
     public static final SortedSet<String> STAFF = TreePSet.singleton("staff");
-    static final Actor ADMIN = new Actor(Actor.Kind.OPERATOR, OperatorId.of(1).text(), "");
-    static final String ISSUER = "https://id.example.net";
+    public static final Actor ADMIN = new Actor(Actor.Kind.OPERATOR, OperatorId.of(1).text(), "");
+    public static final String ISSUER = "https://id.example.net";
 
     public FabricState state = FabricState.empty();
     public Instant now = START;
@@ -73,7 +79,7 @@ public final class TestStateMachine {
     }
 
     public static Command bootstrap(String... pools) {
-        return new InternalCommand.BootstrapCluster(
+        return new BootstrapCluster(
                 ClusterId.of(1),
                 1,
                 Arrays.stream(pools).map(Prefix::parse).toList(),
@@ -115,19 +121,19 @@ public final class TestStateMachine {
         apply(actor, command).orThrow();
     }
 
-    void assertRejects(Reason expected, Actor actor, Command command) {
+    public void assertRejects(Reason expected, Actor actor, Command command) {
         assertEquals(expected, reasonOf(apply(actor, command)));
     }
 
     /** Submits a command to a running cluster. Waits for the result, and throws if the command is rejected. */
-    public static void submitTo(Fabric fabric, Actor actor, String request, Command command) {
+    public static void submitTo(StateReplica fabric, Actor actor, String request, Command command) {
         fabric.submit(actor, new RequestId(request), command)
                 .toCompletableFuture()
                 .join()
                 .orThrow();
     }
 
-    static Actor peerActor(long node) {
+    public static Actor peerActor(long node) {
         return new Actor(Actor.Kind.PEER, NodeId.of(node).text(), "");
     }
 
@@ -136,8 +142,8 @@ public final class TestStateMachine {
         return TokenId.of(id);
     }
 
-    public InternalCommand.CreateToken createToken(long id, NodeRole role, int uses) {
-        return new InternalCommand.CreateToken(
+    public CreateToken createToken(long id, NodeRole role, int uses) {
+        return new CreateToken(
                 TokenId.of(id),
                 role,
                 null,
@@ -154,8 +160,8 @@ public final class TestStateMachine {
                 null);
     }
 
-    public InternalCommand.CreateToken createTokenWithAddress(long id, Address address) {
-        return new InternalCommand.CreateToken(
+    public CreateToken createTokenWithAddress(long id, Address address) {
+        return new CreateToken(
                 TokenId.of(id),
                 NodeRole.PEER,
                 null,
@@ -175,7 +181,7 @@ public final class TestStateMachine {
     /** Returns the command for an unlimited peer token. */
     public static Command createOwnedToken(
             long id, @Nullable String owner, @Nullable SortedSet<String> groups, String... tags) {
-        return new InternalCommand.CreateToken(
+        return new CreateToken(
                 TokenId.of(id),
                 NodeRole.PEER,
                 null,
@@ -195,7 +201,7 @@ public final class TestStateMachine {
     /** Returns the command that lets each member of the group {@code staff} own nodes. */
     public static Command allowUserNodes(int maxPerUser, Duration expiry) {
         var nodes = new IdentityProvider.UserNodes(STAFF, maxPerUser, expiry, false, true);
-        return new Command.SetIdentityProvider(new IdentityProvider(
+        return new SetIdentityProvider(new IdentityProvider(
                 ISSUER,
                 "fabric",
                 List.of("openid"),
@@ -214,19 +220,19 @@ public final class TestStateMachine {
     }
 
     public static Command signIn(Actor user, SortedSet<String> groups) {
-        return new InternalCommand.SignInUser(user.id(), groups, Bytes.of(new byte[9]), true);
+        return new SignInUser(user.id(), groups, Bytes.of(new byte[9]), true);
     }
 
     /** Returns the command that makes {@code ci} the only join rule. */
     public static Command setJoinRule(String... tags) {
-        return new Command.SetJoinRules(
+        return new SetJoinRules(
                 List.of(new JoinRule("ci", ISSUER, "fabric", Map.of("sub", "job"), TreePSet.of(tags), null, null)));
     }
 
     /** Returns the command for a policy with one rule. */
     public static Command allow(String from, String to) {
         var rule = new AccessRule(List.of(PolicySelector.parse(from)), List.of(PolicySelector.parse(to)), null);
-        return new Command.SetPolicy(new AccessPolicy(null, List.of(rule), null));
+        return new SetPolicy(new AccessPolicy(null, List.of(rule), null));
     }
 
     public CommandOutcome join(TokenId token, long node) {
@@ -243,7 +249,7 @@ public final class TestStateMachine {
                 new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"), joinNode(token, node, NodeRole.MGMT, services));
     }
 
-    public static InternalCommand.JoinNode joinNode(TokenId token, long node, NodeRole role) {
+    public static JoinNode joinNode(TokenId token, long node, NodeRole role) {
         return joinNode(
                 token,
                 node,
@@ -251,11 +257,11 @@ public final class TestStateMachine {
                 role == NodeRole.MGMT ? new ManagerEndpoints("m:7443", "m:7800", 1, MANAGER_KEY) : null);
     }
 
-    static InternalCommand.JoinNode joinNode(
+    public static JoinNode joinNode(
             @Nullable TokenId token, long node, NodeRole role, @Nullable ManagerEndpoints services) {
         NodeName name = new NodeName("node" + node);
         NodeEndpoints endpoints = new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821);
-        return new InternalCommand.JoinNode(token, NodeId.of(node), role, name, keys(node), endpoints, services);
+        return new JoinNode(token, NodeId.of(node), role, name, keys(node), endpoints, services);
     }
 
     public static NodePublicKeys keys(long seed) {
@@ -282,7 +288,7 @@ public final class TestStateMachine {
                 .reason();
     }
 
-    static String messageOf(CommandOutcome outcome) {
+    public static String messageOf(CommandOutcome outcome) {
         return assertInstanceOf(CommandOutcome.Rejected.class, outcome)
                 .rejection()
                 .message();
@@ -291,7 +297,7 @@ public final class TestStateMachine {
     /** Returns the command that records a check of a user's latest sign-in. The groups may be null. */
     public static Command recheck(User user, ProviderAccount.CheckResult result, @Nullable SortedSet<String> groups) {
         Revision signIn = Objects.requireNonNull(user.account()).signInRevision();
-        return new InternalCommand.RecheckUsers(
-                List.of(new InternalCommand.UserCheck(user.id(), signIn, result, groups, null)));
+        return new RecheckUsers(
+                List.of(new UserCheck(user.id(), signIn, result, groups, null)));
     }
 }

@@ -1,7 +1,7 @@
 package io.wgfabric.jgroups.internal.raft;
 
-import io.wgfabric.core.internal.log.ReplicatedLogException;
 import io.wgfabric.core.internal.log.ReplicatedLogException.Outcome;
+import io.wgfabric.core.internal.log.ReplicatedLogException;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;

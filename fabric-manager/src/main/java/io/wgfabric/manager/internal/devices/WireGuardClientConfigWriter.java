@@ -1,7 +1,7 @@
 package io.wgfabric.manager.internal.devices;
 
-import static io.wgfabric.core.internal.service.WireGuardConfigSyntax.join;
-import static io.wgfabric.core.internal.service.WireGuardConfigSyntax.line;
+import static io.wgfabric.core.internal.configs.WireGuardConfigSyntax.join;
+import static io.wgfabric.core.internal.configs.WireGuardConfigSyntax.line;
 import static io.wgfabric.protocol.internal.peering.FixedTunnel.KEEPALIVE_SECONDS;
 
 import io.wgfabric.api.common.Bytes;
@@ -10,7 +10,7 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.DeviceConfig;
 import io.wgfabric.api.node.GatewaySettings;
-import io.wgfabric.core.internal.service.WireGuardConfigSyntax;
+import io.wgfabric.core.internal.configs.WireGuardConfigSyntax;
 import io.wgfabric.protocol.internal.crypto.PrivateKey;
 import java.util.Base64;
 import java.util.List;

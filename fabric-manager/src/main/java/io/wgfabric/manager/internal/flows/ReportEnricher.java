@@ -11,7 +11,7 @@ import io.wgfabric.api.node.NodeOwner;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.FlowRecord.Party;
 import io.wgfabric.api.policy.PolicySelector;
-import io.wgfabric.core.internal.access.PolicyEvaluator;
+import io.wgfabric.core.internal.policy.PolicyEvaluator;
 import io.wgfabric.manager.internal.flows.FlowBatch.Flow;
 import io.wgfabric.manager.internal.flows.FlowBatch.Header;
 import io.wgfabric.manager.internal.flows.FlowBatch.Row;

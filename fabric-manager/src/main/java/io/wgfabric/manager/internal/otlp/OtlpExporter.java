@@ -1,6 +1,6 @@
 package io.wgfabric.manager.internal.otlp;
 
-import io.wgfabric.core.internal.command.Fabric;
+import io.wgfabric.core.internal.command.StateReplica;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.manager.internal.flows.FlowStore;
@@ -11,8 +11,8 @@ import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.storage.AtomicFiles;
 import io.wgfabric.protocol.internal.system.LogMessageThrottle;
 import java.io.IOException;
-import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.lang.System.Logger;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -92,7 +92,7 @@ public final class OtlpExporter implements AutoCloseable {
     }
 
     private void run() {
-        Fabric.Subscription subscription = fabric.watch(view -> wake());
+        StateReplica.Subscription subscription = fabric.watch(view -> wake());
         try (subscription) {
             announce();
             while (!closed) {

@@ -4,27 +4,30 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.core.EmbeddedFabric;
-import io.wgfabric.core.internal.manager.ClusterKeyring;
-import io.wgfabric.core.internal.manager.NetmapPublisher;
-import io.wgfabric.core.internal.manager.PresharedKeyIssuer;
-import io.wgfabric.core.internal.manager.RejectedRequestAuditor;
-import io.wgfabric.core.internal.manager.SealingKeyRotation;
-import io.wgfabric.core.internal.manager.SigningKeyRotation;
+import io.wgfabric.core.internal.audit.RejectedRequestAuditor;
+import io.wgfabric.core.internal.configs.NetmapPublisher;
+import io.wgfabric.core.internal.devices.DeviceService;
+import io.wgfabric.core.internal.keys.ClusterKeyring;
+import io.wgfabric.core.internal.keys.SealingKeyRotation;
+import io.wgfabric.core.internal.keys.SigningKeyRotation;
+import io.wgfabric.core.internal.mesh.PresharedKeyIssuer;
+import io.wgfabric.core.internal.nodes.NodeJoinService;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.presence.OutdatedNetmapDetector;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
-import io.wgfabric.core.internal.service.AgentlessDeviceService;
-import io.wgfabric.core.internal.service.NodeJoinService;
 import io.wgfabric.manager.internal.flows.FlowStore;
+import io.wgfabric.manager.internal.identity.CredentialUseTracker;
 import io.wgfabric.manager.internal.otlp.ExportStatus;
 import io.wgfabric.manager.internal.relay.RelayKeyIssuer;
-import io.wgfabric.manager.internal.rest.auth.CredentialUseTracker;
 import io.wgfabric.manager.internal.storage.ReverseProxySettings;
 import io.wgfabric.protocol.internal.wire.Heartbeat;
 import io.wgfabric.protocol.internal.wire.Lease;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The manager services on which the REST API depends.
@@ -41,7 +44,7 @@ public record RestApiDependencies(
         SigningKeyRotation signing,
         PresharedKeyIssuer preshared,
         RelayKeyIssuer relayKeys,
-        AgentlessDeviceService devices,
+        DeviceService devices,
         NetmapPublisher netmaps,
         RejectedRequestAuditor rejections,
         NodePresenceTracker presence,
@@ -54,12 +57,21 @@ public record RestApiDependencies(
         ExportStatus export) {
 
     /** Returns the advertised {@code HOST:PORT} of this manager's REST API. */
-    String apiAddress() {
+    public String apiAddress() {
         return fabric.view().node(self).map(Node::services).orElseThrow().api();
     }
 
+    /** Returns the API addresses of the active managers, separated by commas. */
+    String managerApis() {
+        return fabric.view().managers().stream()
+                .filter(Node::isActive)
+                .flatMap(node -> Stream.ofNullable(node.services()))
+                .map(ManagerEndpoints::api)
+                .collect(Collectors.joining(","));
+    }
+
     /** Returns the URL of this manager's web UI, for links that people open. */
-    String webUiUrl() {
+    public String webUiUrl() {
         return proxies.publicUrlOr(apiAddress()) + WebUiAssets.PATH;
     }
 

@@ -1,15 +1,16 @@
 package io.wgfabric.manager.internal.rest;
 
 import io.wgfabric.api.ApiProblemType;
-import io.wgfabric.core.internal.manager.IdentityProviderStore;
+import io.wgfabric.core.internal.identity.IdentityProviderStore;
 import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.http.RestResponse;
+import io.wgfabric.manager.internal.configs.NetmapUpdateSender;
+import io.wgfabric.manager.internal.identity.OidcAuthenticator;
+import io.wgfabric.manager.internal.identity.UserRecheckController;
+import io.wgfabric.manager.internal.identity.WebUiSessionStore;
+import io.wgfabric.manager.internal.metrics.ManagerMetrics;
 import io.wgfabric.manager.internal.relay.Relay;
-import io.wgfabric.manager.internal.rest.auth.AuthFilter;
-import io.wgfabric.manager.internal.rest.auth.OidcAuthenticator;
-import io.wgfabric.manager.internal.rest.auth.UserRecheckController;
-import io.wgfabric.manager.internal.rest.auth.WebUiSessionStore;
 import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
 import io.wgfabric.manager.internal.rest.routing.ApiRoute;
 import io.wgfabric.manager.internal.rest.routing.ProblemDetails;
@@ -22,8 +23,8 @@ import io.wgfabric.protocol.internal.client.NetmapStreamClient;
 import io.wgfabric.protocol.internal.crypto.ClusterTrustManager;
 import io.wgfabric.protocol.internal.crypto.ProvisionalCertificate;
 import io.wgfabric.protocol.internal.ratelimit.RateLimiter;
-import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.lang.System.Logger;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.ZoneOffset;
@@ -39,6 +40,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.IntSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -78,7 +80,7 @@ public final class RestService implements RequestHandler, AutoCloseable {
     private final NetmapUpdateSender broadcaster;
     private final Relay relay;
     private final ManagerMetrics metrics;
-    private final RestRouteTable routes;
+    private final List<ApiRoute> apiRoutes;
     private final RequestRouter router;
 
     /** Creates the REST service. It subscribes to cluster state changes until it is closed. */
@@ -117,9 +119,8 @@ public final class RestService implements RequestHandler, AutoCloseable {
                 broadcaster::sendDeferred,
                 broadcaster::requestRelayRefresh);
         metrics = new ManagerMetrics(context, broadcaster::size, relay);
-        routes = new RestRouteTable(
-                context, auth, sessions, oidc, metrics, broadcaster, new RelayResource(relay, context.relayKeys()));
-        router = new RequestRouter(routes.all());
+        apiRoutes = RestRouteTable.apiRoutes(context, auth, sessions, oidc, metrics, broadcaster, relay);
+        router = new RequestRouter(Stream.concat(apiRoutes.stream(), WebUiAssets.routes().stream()).toList());
         userRechecks = new UserRecheckController(context.fabric(), oidc);
         userRechecks.start();
     }
@@ -131,7 +132,7 @@ public final class RestService implements RequestHandler, AutoCloseable {
 
     /** Returns the routes that the OpenAPI document describes: all but the files of the web UI. */
     List<ApiRoute> apiRoutes() {
-        return routes.apiRoutes();
+        return apiRoutes;
     }
 
     public RestApiDependencies context() {
@@ -221,7 +222,7 @@ public final class RestService implements RequestHandler, AutoCloseable {
             auth.rateLimitWrite(caller);
         }
         if (caller instanceof ApiCallerIdentity.ApiUser) {
-            exchange.header(ControlPlaneClient.MANAGERS_HEADER, routes.managerApis());
+            exchange.header(ControlPlaneClient.MANAGERS_HEADER, context.managerApis());
         }
         if (caller instanceof ApiCallerIdentity.OperatorUser user) {
             context.credentialUses()

@@ -15,8 +15,8 @@ import java.util.Objects;
 import java.util.function.Consumer;
 
 /** Serves the web UI's static files from this JAR. Each has its own route, so a request never names a file. */
-final class WebUiAssets {
-    static final String PATH = "/ui/";
+public final class WebUiAssets {
+    public static final String PATH = "/ui/";
 
     /**
      * The Content-Security-Policy header of the web UI. It allows only this manager's files and API, and forbids inline

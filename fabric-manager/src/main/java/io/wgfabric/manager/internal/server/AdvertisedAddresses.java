@@ -20,10 +20,10 @@ import java.util.SortedMap;
 import java.util.function.Consumer;
 
 /** The addresses that a manager advertises to other nodes, derived from its settings. */
-record AdvertisedAddresses(NodeEndpoints endpoints, ManagerEndpoints services) {
+public record AdvertisedAddresses(NodeEndpoints endpoints, ManagerEndpoints services) {
     private static final long RESOLVE_RETRY_MILLIS = 1_000;
 
-    AdvertisedAddresses withHostSettings(SortedMap<String, String> settings) {
+    public AdvertisedAddresses withHostSettings(SortedMap<String, String> settings) {
         return new AdvertisedAddresses(
                 endpoints,
                 new ManagerEndpoints(
@@ -93,7 +93,7 @@ record AdvertisedAddresses(NodeEndpoints endpoints, ManagerEndpoints services) {
                 HostPort.resolveAll(settings.advertise()), settings.wireguardPort(), settings.sparePort());
     }
 
-    static AdvertisedAddresses of(
+    public static AdvertisedAddresses of(
             ServerSettings settings, NodeEndpoints endpoints, int maxFeatureLevel, SealingKeyFile keyFile) {
         return new AdvertisedAddresses(
                 endpoints,

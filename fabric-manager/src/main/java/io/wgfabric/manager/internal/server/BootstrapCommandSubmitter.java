@@ -10,14 +10,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /** Submits commands on the first manager of a new or restored cluster. */
-final class BootstrapCommandSubmitter {
+public final class BootstrapCommandSubmitter {
     /** The time allowed for the manager to elect itself and commit a command. */
     private static final long TIMEOUT_SECONDS = 15;
 
     private BootstrapCommandSubmitter() {}
 
     /** Submits a command and waits until it commits. Retries, because there is no leader at first. */
-    static void submit(FabricStateReplica fabric, Actor actor, String requestId, Command command) {
+    public static void submit(FabricStateReplica fabric, Actor actor, String requestId, Command command) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         while (true) {
             try {

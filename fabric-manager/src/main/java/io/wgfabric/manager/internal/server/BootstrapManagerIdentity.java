@@ -3,7 +3,7 @@ package io.wgfabric.manager.internal.server;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.NodeRole;
-import io.wgfabric.core.internal.manager.ClusterKeyring;
+import io.wgfabric.core.internal.keys.ClusterKeyring;
 import io.wgfabric.manager.internal.storage.ServerSettings;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
 import io.wgfabric.protocol.internal.crypto.NodeIdentity;
@@ -15,9 +15,9 @@ import java.time.InstantSource;
 import java.util.List;
 
 /** The credentials for bootstrapping the first manager of a new or restored cluster. No join token is needed. */
-record BootstrapManagerIdentity(ClusterKeyring keyring, NodeId self, KeyPair tlsKeyPair, X509Certificate certificate) {
+public record BootstrapManagerIdentity(ClusterKeyring keyring, NodeId self, KeyPair tlsKeyPair, X509Certificate certificate) {
 
-    static BootstrapManagerIdentity prepare(ClusterKeyring keyring, InstantSource clock) {
+    public static BootstrapManagerIdentity prepare(ClusterKeyring keyring, InstantSource clock) {
         NodeId self = NodeId.of(new SecureRandom().nextLong());
         KeyPair tlsKeyPair = KeyPairs.generateP256();
         NodeIdentity identity = new NodeIdentity(keyring.cluster(), NodeRole.MGMT, self);
@@ -25,7 +25,7 @@ record BootstrapManagerIdentity(ClusterKeyring keyring, NodeId self, KeyPair tls
         return new BootstrapManagerIdentity(keyring, self, tlsKeyPair, certificate);
     }
 
-    ManagerCredentials credentials() {
+    public ManagerCredentials credentials() {
         return new ManagerCredentials(tlsKeyPair.getPrivate(), certificate, keyring.trustBundle());
     }
 

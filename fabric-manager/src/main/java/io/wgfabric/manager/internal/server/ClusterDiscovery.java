@@ -13,6 +13,7 @@ import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
 import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.http.RestResponse;
 import io.wgfabric.manager.internal.rest.RestApiDependencies;
@@ -229,7 +230,7 @@ public final class ClusterDiscovery {
         if (!existing.id().equals(request.replaces())) {
             return CompletableFuture.completedFuture(new DiscoveryResponse(null, null, existing.id()));
         }
-        Command removal = new Command.RemoveNode(existing.id(), MessageCode.MANAGER_REPLACED.with());
+        Command removal = new RemoveNode(existing.id(), MessageCode.MANAGER_REPLACED.with());
         return context.fabric()
                 .submit(ACTOR, new RequestId("succeeded:" + existing.id()), removal)
                 .thenApply(CommandOutcome::orThrow)

@@ -26,7 +26,7 @@ public final class ConnectivityProbe {
         }
     }
 
-    static boolean isTrustedServer(HostPort target, SSLContext tls) {
+    public static boolean isTrustedServer(HostPort target, SSLContext tls) {
         try (Socket plain = connect(target);
                 SSLSocket socket =
                         (SSLSocket) tls.getSocketFactory().createSocket(plain, target.host(), target.port(), true)) {

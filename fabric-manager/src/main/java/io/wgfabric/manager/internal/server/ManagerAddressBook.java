@@ -22,13 +22,13 @@ import java.util.stream.Stream;
  * Tracks the addresses of the other managers. They come from the replicated state. Until all managers are connected,
  * persisted and operator-supplied addresses are used too, because the state may predate an address change. Thread-safe.
  */
-final class ManagerAddressBook {
+public final class ManagerAddressBook {
     private final NodeId self;
     private final Map<String, String> names = new ConcurrentHashMap<>();
     private volatile ManagerAddresses known;
     private volatile boolean sharedChannel;
 
-    ManagerAddressBook(NodeId self) {
+    public ManagerAddressBook(NodeId self) {
         this(self, ManagerAddresses.NONE);
     }
 

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * trust bundle never replaces a newer one, because a restarted manager may have persisted a newer bundle than its
  * replica has applied so far. Thread-safe.
  */
-final class ManagerCredentials {
+public final class ManagerCredentials {
     private final ReloadableKeyManager keyManager;
     private volatile TrustBundle trustBundle;
 
@@ -31,7 +31,7 @@ final class ManagerCredentials {
         this.trustBundle = trustBundle;
     }
 
-    static ManagerCredentials of(IdentityStore node) throws IOException {
+    public static ManagerCredentials of(IdentityStore node) throws IOException {
         return new ManagerCredentials(node.tlsKey(), node.certificate(), node.trustBundle());
     }
 
@@ -39,7 +39,7 @@ final class ManagerCredentials {
         return keyManager.certificate();
     }
 
-    TrustBundle trustBundle() {
+    public TrustBundle trustBundle() {
         return trustBundle;
     }
 
@@ -68,7 +68,7 @@ final class ManagerCredentials {
         return keyManager;
     }
 
-    SSLContext sslContext(X509ExtendedTrustManager trust) {
+    public SSLContext sslContext(X509ExtendedTrustManager trust) {
         return TlsContexts.context(keyManager, trust);
     }
 

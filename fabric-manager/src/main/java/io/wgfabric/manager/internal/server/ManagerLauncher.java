@@ -8,11 +8,12 @@ import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.internal.command.InternalCommand.JoinNode;
+import io.wgfabric.core.internal.keys.ClusterKeyring;
 import io.wgfabric.core.internal.log.UnusableLogException;
-import io.wgfabric.core.internal.manager.ClusterKeyring;
+import io.wgfabric.core.internal.nodes.NodeCommands.JoinNode;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.jgroups.internal.StoppedRaftLog;
+import io.wgfabric.manager.internal.managers.ManagerRemovalDetector;
 import io.wgfabric.manager.internal.storage.DataDirectory;
 import io.wgfabric.manager.internal.storage.FailedInitCleanupHook;
 import io.wgfabric.manager.internal.storage.HostPort;
@@ -35,8 +36,8 @@ import io.wgfabric.protocol.internal.system.UnderlayAddressFinder;
 import io.wgfabric.protocol.internal.system.WireGuardPorts;
 import io.wgfabric.protocol.internal.wire.JoinResponse;
 import java.io.IOException;
-import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.lang.System.Logger;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -48,7 +49,7 @@ import org.jspecify.annotations.Nullable;
  * Starts a manager by bootstrapping a cluster, joining one, or resuming from its data directory. On failure, everything
  * that was opened is closed. The data directory is deleted too, but only if no cluster knows this manager.
  */
-final class ManagerLauncher {
+public final class ManagerLauncher {
     private static final Logger LOGGER = System.getLogger(ManagerLauncher.class.getName());
 
     private ManagerLauncher() {}
@@ -168,7 +169,7 @@ final class ManagerLauncher {
     }
 
     /** Stores the keys and identity of a cluster's first manager. The cluster may be new or restored. */
-    static void storeInitial(
+    public static void storeInitial(
             BootstrapManagerIdentity manager,
             DataDirectory directory,
             ServerSettings settings,
@@ -185,7 +186,7 @@ final class ManagerLauncher {
     }
 
     /** Registers the manager that {@link #storeInitial} stored as a node, and stores its first netmap. Idempotent. */
-    static void registerInitial(
+    public static void registerInitial(
             ClusterKeyring keyring,
             FabricStateReplica fabric,
             Actor actor,
@@ -255,7 +256,7 @@ final class ManagerLauncher {
     }
 
     /** Fails if a manager with a tunnel would advertise an overlay address. */
-    static void requireUnderlayHost(ServerSettings settings, List<Prefix> pools) throws IOException {
+    public static void requireUnderlayHost(ServerSettings settings, List<Prefix> pools) throws IOException {
         if (settings.tunnel()) {
             UnderlayAddressFinder.requireOutsidePools(settings.advertise(), pools);
         }
@@ -314,7 +315,7 @@ final class ManagerLauncher {
      * Checks that this machine can run a new manager with these settings. Returns the endpoints to advertise. An existing
      * manager or interface is reported before the ports that it holds, because it is the cause.
      */
-    static NodeEndpoints preflight(Path dataDirectory, ServerSettings settings, ManagerDependencies environment)
+    public static NodeEndpoints preflight(Path dataDirectory, ServerSettings settings, ManagerDependencies environment)
             throws IOException {
         DataDirectory.requireUnused(dataDirectory);
         PortChecker.checkProcessPorts(settings, environment);
@@ -448,7 +449,7 @@ final class ManagerLauncher {
      * Releases the resources of a manager. Closes the replica and releases the data directory. Deletes the directory if
      * {@code discard} is set.
      */
-    static void cleanUp(DataDirectory directory, @Nullable FabricStateReplica fabric, boolean discard)
+    public static void cleanUp(DataDirectory directory, @Nullable FabricStateReplica fabric, boolean discard)
             throws IOException {
         // Clear the interrupt that aborted startup, so that it does not also abort the wait for the log's threads.
         boolean interrupted = Thread.interrupted();

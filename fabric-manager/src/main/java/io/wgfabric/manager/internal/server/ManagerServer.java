@@ -6,29 +6,29 @@ import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.Node;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.TokenIssuer;
+import io.wgfabric.core.internal.audit.RejectedRequestAuditor;
+import io.wgfabric.core.internal.configs.NetmapPublisher;
+import io.wgfabric.core.internal.devices.DeviceService;
+import io.wgfabric.core.internal.keys.ClusterKeyring;
+import io.wgfabric.core.internal.keys.SealingKeyRotation;
+import io.wgfabric.core.internal.keys.SigningKeyRotation;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
-import io.wgfabric.core.internal.manager.ClusterKeyring;
-import io.wgfabric.core.internal.manager.NetmapPublisher;
-import io.wgfabric.core.internal.manager.PresharedKeyIssuer;
-import io.wgfabric.core.internal.manager.RaftVoterController;
-import io.wgfabric.core.internal.manager.RejectedRequestAuditor;
-import io.wgfabric.core.internal.manager.SealingKeyRotation;
-import io.wgfabric.core.internal.manager.SigningKeyRotation;
+import io.wgfabric.core.internal.managers.RaftVoterController;
+import io.wgfabric.core.internal.mesh.PresharedKeyIssuer;
+import io.wgfabric.core.internal.nodes.NodeJoinService;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.presence.OutdatedNetmapDetector;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
-import io.wgfabric.core.internal.service.AgentlessDeviceService;
 import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
-import io.wgfabric.core.internal.service.NodeJoinService;
 import io.wgfabric.manager.internal.flows.FlowStore;
+import io.wgfabric.manager.internal.identity.CredentialUseTracker;
 import io.wgfabric.manager.internal.otlp.ExportStatus;
 import io.wgfabric.manager.internal.otlp.OtlpExporter;
 import io.wgfabric.manager.internal.relay.Relay;
 import io.wgfabric.manager.internal.relay.RelayKeyIssuer;
+import io.wgfabric.manager.internal.rest.PermissiveClientTrustManager;
 import io.wgfabric.manager.internal.rest.RestApiDependencies;
 import io.wgfabric.manager.internal.rest.RestService;
-import io.wgfabric.manager.internal.rest.auth.CredentialUseTracker;
-import io.wgfabric.manager.internal.rest.auth.PermissiveClientTrustManager;
 import io.wgfabric.manager.internal.storage.DataDirectory;
 import io.wgfabric.manager.internal.storage.HostPort;
 import io.wgfabric.manager.internal.storage.PassphraseProvider;
@@ -44,8 +44,8 @@ import io.wgfabric.protocol.internal.storage.SecretFileCipher;
 import io.wgfabric.protocol.internal.system.MonotonicClock;
 import io.wgfabric.protocol.internal.system.NetworkConfigException;
 import java.io.IOException;
-import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.lang.System.Logger;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -240,7 +240,7 @@ public final class ManagerServer implements AutoCloseable {
                 new SigningKeyRotation(fabric, keyring, sealingKey, fabric.clock()),
                 new PresharedKeyIssuer(fabric, sealingKey),
                 new RelayKeyIssuer(() -> sealingKey.apply(fabric.view())),
-                new AgentlessDeviceService(fabric, keyring, rejections, presence, sealingKey),
+                new DeviceService(fabric, keyring, rejections, presence, sealingKey),
                 netmaps,
                 rejections,
                 presence,

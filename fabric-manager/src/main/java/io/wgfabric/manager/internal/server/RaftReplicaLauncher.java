@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * Starts a manager's Raft replica. It keeps the replica's trusted CAs and peer addresses in sync with the cluster
  * state.
  */
-final class RaftReplicaLauncher {
+public final class RaftReplicaLauncher {
     private final ReplicationAuthorizer authorizer = new ReplicationAuthorizer(this::currentView);
     private volatile @Nullable FabricStateReplica replica;
     private final ClusterId cluster;
@@ -28,7 +28,7 @@ final class RaftReplicaLauncher {
     private final ManagerCredentials credentials;
     private final ManagerAddressBook addressBook;
 
-    RaftReplicaLauncher(
+    public RaftReplicaLauncher(
             ClusterId cluster, NodeId self, ManagerCredentials credentials, ManagerAddressBook addressBook) {
         this.cluster = cluster;
         this.self = self;
@@ -37,7 +37,7 @@ final class RaftReplicaLauncher {
     }
 
     /** Opens the Raft log, restores the persisted state, and starts replicating. */
-    FabricStateReplica open(
+    public FabricStateReplica open(
             long epoch, ServerSettings settings, DataDirectory directory, ManagerDependencies environment)
             throws IOException {
         // Certificates are validated with the local clock until it can be compared with the other managers' clocks.

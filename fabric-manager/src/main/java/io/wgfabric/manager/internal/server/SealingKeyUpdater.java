@@ -3,14 +3,14 @@ package io.wgfabric.manager.internal.server;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.state.FabricStateView;
-import io.wgfabric.core.internal.manager.SealingKeyRotation;
+import io.wgfabric.core.internal.keys.SealingKeyRotation;
 import io.wgfabric.manager.internal.storage.SealingKeyFile;
 import io.wgfabric.protocol.internal.crypto.CryptoException;
 import io.wgfabric.protocol.internal.crypto.SecretCipher;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.lang.System.Logger;
 import java.util.Arrays;
 
 /**

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.manager.http.RestResponse;
+import io.wgfabric.manager.internal.identity.SingleSignOnTestBase;
 import io.wgfabric.protocol.internal.wire.JoinRequest;
 import java.util.ArrayList;
 import java.util.HashSet;

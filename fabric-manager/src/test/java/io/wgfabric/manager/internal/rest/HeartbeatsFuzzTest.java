@@ -8,7 +8,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.http.RestResponse;
-import io.wgfabric.manager.internal.rest.auth.WebUiSessionStore;
+import io.wgfabric.manager.internal.identity.WebUiSessionStore;
 import io.wgfabric.manager.internal.server.ManagerHttpServer;
 import io.wgfabric.manager.internal.server.TestCluster;
 import io.wgfabric.manager.internal.storage.ServerSettings;

@@ -17,10 +17,10 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse;
+import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -32,11 +32,11 @@ import java.util.concurrent.Executors;
 import javax.net.ssl.SSLContext;
 
 /** A man-in-the-middle proxy that holds a manager's TLS key and can alter that manager's responses to an agent. */
-final class CompromisedManagerProxy implements AutoCloseable {
+public final class CompromisedManagerProxy implements AutoCloseable {
     private static final Set<String> FORWARDED_HEADERS = Set.of("content-type", "idempotency-key");
 
     /** Intercepts each line of a netmap update stream before the proxy sends it to the agent. */
-    interface StreamInterceptor {
+    public interface StreamInterceptor {
         StreamInterceptor NONE = (line, out) -> send(line, out);
 
         /** Writes a line to the agent, possibly altered, or drops it. Throwing an exception aborts the stream. */
@@ -55,7 +55,7 @@ final class CompromisedManagerProxy implements AutoCloseable {
     private volatile HttpClient upstreamClient;
     private volatile StreamInterceptor interceptor = StreamInterceptor.NONE;
 
-    CompromisedManagerProxy(LocalNodeStore manager, int port, int upstreamPort) throws IOException {
+    public CompromisedManagerProxy(LocalNodeStore manager, int port, int upstreamPort) throws IOException {
         this.upstreamPort = upstreamPort;
         upstreamClient = HttpClient.newBuilder().sslContext(tls(manager)).build();
         server = HttpsServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 50);
@@ -79,16 +79,16 @@ final class CompromisedManagerProxy implements AutoCloseable {
                 trust);
     }
 
-    void impersonate(LocalNodeStore node) throws IOException {
+    public void impersonate(LocalNodeStore node) throws IOException {
         upstreamClient = HttpClient.newBuilder().sslContext(tls(node)).build();
     }
 
-    void setInterceptor(StreamInterceptor newInterceptor) {
+    public void setInterceptor(StreamInterceptor newInterceptor) {
         interceptor = newInterceptor;
     }
 
     /** Returns the netmap updates that the real manager has sent, one line each. */
-    List<String> upstreamLines() {
+    public List<String> upstreamLines() {
         synchronized (upstreamLines) {
             return List.copyOf(upstreamLines);
         }

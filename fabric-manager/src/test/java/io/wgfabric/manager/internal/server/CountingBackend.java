@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** A fake WireGuard backend that counts calls. Real interfaces need privileges that tests lack. */
-final class CountingBackend implements WireGuardBackend {
-    final AtomicInteger changes = new AtomicInteger();
-    final AtomicInteger tearDowns = new AtomicInteger();
+public final class CountingBackend implements WireGuardBackend {
+    public final AtomicInteger changes = new AtomicInteger();
+    public final AtomicInteger tearDowns = new AtomicInteger();
 
     @Override
     public ObservedWireGuardState read() {

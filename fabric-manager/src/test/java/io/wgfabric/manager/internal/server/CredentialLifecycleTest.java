@@ -13,8 +13,10 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.security.OperatorRole;
-import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.crypto.OperatorCredential;
+import io.wgfabric.core.internal.identity.IdentityCommands.CreateOperator;
+import io.wgfabric.core.internal.identity.IdentityCommands.RevokeOperator;
+import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
 import io.wgfabric.manager.internal.storage.DataDirectory;
 import io.wgfabric.manager.internal.storage.OperatorCredentialFile;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
@@ -163,7 +165,7 @@ class CredentialLifecycleTest extends ClusterTestBase {
         await().atMost(TIMEOUT).until(() -> view(second).node(peerId).isPresent());
         ControlPlaneClient client = NodeClientFactory.of(new LocalNodeStore(directory), List.of(api(second)));
         try (InputStream stream = client.openStream("/v1/watch")) {
-            TestCluster.submit(first, new Command.RemoveNode(peer.id(), "test"));
+            TestCluster.submit(first, new RemoveNode(peer.id(), "test"));
             String received = new String(stream.readAllBytes(), StandardCharsets.UTF_8);
             assertTrue(received.contains("removed"), "the watch stream should end with a removal notice");
         }
@@ -178,7 +180,7 @@ class CredentialLifecycleTest extends ClusterTestBase {
         ManagerServer second = cluster.joinManager("m2", first);
         OperatorCredential credential = OperatorCredential.generate();
         Operator viewer = new Operator(credential.id(), "second", OperatorRole.VIEWER, credential.hash());
-        TestCluster.submit(first, new Command.CreateOperator(viewer));
+        TestCluster.submit(first, new CreateOperator(viewer));
         Path file = root.resolve("second.json");
         OperatorCredentialFile adminFile = OperatorCredentialFile.read(DataDirectory.operatorFile(root.resolve("m1")));
         for (ManagerServer server : List.of(first, second)) {
@@ -191,7 +193,7 @@ class CredentialLifecycleTest extends ClusterTestBase {
                     .until(() -> !client.call("GET", "/v1/tokens", null, String.class)
                             .isEmpty());
             if (server == second) {
-                TestCluster.submit(first, new Command.RevokeOperator(credential.id()));
+                TestCluster.submit(first, new RevokeOperator(credential.id()));
                 ControlPlaneException error =
                         await().atMost(TIMEOUT).until(() -> listTokensError(client), e -> e.status() == 401);
                 assertTrue(String.valueOf(error.getMessage()).contains("revoked"), error.getMessage());

@@ -10,9 +10,9 @@ import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.codec.StateCodec;
-import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.log.RaftRole;
-import io.wgfabric.core.internal.state.model.CommandEnvelope;
+import io.wgfabric.core.internal.state.CommandEnvelope;
+import io.wgfabric.core.internal.tokens.TokenCommands.RevokeToken;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
@@ -41,7 +41,7 @@ class MaliciousProposalTest extends ClusterTestBase {
                 claimedManager,
                 Actor.system("test"),
                 new RequestId(requestId),
-                new Command.RevokeToken(TokenId.of(1), false)));
+                new RevokeToken(TokenId.of(1), false)));
     }
 
     private static void append(ManagerServer server, byte[] entry, Duration timeout) {

@@ -22,12 +22,18 @@ import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.OperatorRole;
+import io.wgfabric.core.internal.cluster.ClusterCommands.BootstrapCluster;
 import io.wgfabric.core.internal.command.Command;
-import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.core.internal.crypto.ManagerEncryptionKey;
 import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
 import io.wgfabric.core.internal.log.MemberAccess;
+import io.wgfabric.core.internal.nodes.NodeCommands.JoinNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.QuarantineNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.ReleaseNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.UpdateNode;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
+import io.wgfabric.core.internal.tokens.TokenCommands.CreateToken;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -51,7 +57,7 @@ class ReplicationAuthorizerTest {
 
     @BeforeEach
     void bootstrapCluster() {
-        submit(new InternalCommand.BootstrapCluster(
+        submit(new BootstrapCluster(
                 CLUSTER,
                 1,
                 List.of(Prefix.parse("10.0.0.0/16")),
@@ -60,7 +66,7 @@ class ReplicationAuthorizerTest {
                 new TreeMap<>(),
                 new Operator(OperatorId.of(1), "admin", OperatorRole.ADMIN, Bytes.of(new byte[32]))));
         TokenId token = TokenId.of(1);
-        submit(new InternalCommand.CreateToken(
+        submit(new CreateToken(
                 token,
                 NodeRole.MGMT,
                 null,
@@ -78,7 +84,7 @@ class ReplicationAuthorizerTest {
         for (int manager = 1; manager <= 3; manager++) {
             submit(
                     new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"),
-                    new InternalCommand.JoinNode(
+                    new JoinNode(
                             token,
                             NodeId.of(manager),
                             NodeRole.MGMT,
@@ -138,7 +144,7 @@ class ReplicationAuthorizerTest {
                 "an unallocated pool address may be an underlay address and should be allowed");
         submit(
                 new Actor(Actor.Kind.MANAGER, NodeId.of(2).text(), "192.0.2.1"),
-                new InternalCommand.UpdateNode(
+                new UpdateNode(
                         NodeId.of(2),
                         new NodeEndpoints(List.of(Address.parse("10.0.200.7")), 51820, 51821),
                         new ManagerEndpoints(
@@ -151,7 +157,7 @@ class ReplicationAuthorizerTest {
 
     private void joinPeer(int number, @Nullable Address address) {
         TokenId token = TokenId.of(number);
-        submit(new InternalCommand.CreateToken(
+        submit(new CreateToken(
                 token,
                 NodeRole.PEER,
                 null,
@@ -171,7 +177,7 @@ class ReplicationAuthorizerTest {
         NodeEndpoints endpoints = new NodeEndpoints(List.of(Address.parse("192.0.2.9")), 51820, 51821);
         submit(
                 new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.9"),
-                new InternalCommand.JoinNode(token, NodeId.of(number), NodeRole.PEER, name, keys, endpoints, null));
+                new JoinNode(token, NodeId.of(number), NodeRole.PEER, name, keys, endpoints, null));
     }
 
     private InetAddress overlayAddress(int node) {
@@ -182,7 +188,7 @@ class ReplicationAuthorizerTest {
     @Test
     @Tag("slow")
     void deniesOnlyAManagerWithATombstone() {
-        submit(new Command.RemoveNode(NodeId.of(3), "test"));
+        submit(new RemoveNode(NodeId.of(3), "test"));
         assertEquals(MemberAccess.ALLOWED, accessOf(1));
         assertEquals(MemberAccess.DENIED, accessOf(3));
         assertEquals(MemberAccess.UNKNOWN, accessOf(9));
@@ -194,9 +200,9 @@ class ReplicationAuthorizerTest {
 
     @Test
     void deniesQuarantinedManagerUntilReleased() {
-        submit(new Command.QuarantineNode(NodeId.of(2), "test"));
+        submit(new QuarantineNode(NodeId.of(2), "test"));
         assertEquals(MemberAccess.DENIED, accessOf(2));
-        submit(new Command.ReleaseNode(NodeId.of(2)));
+        submit(new ReleaseNode(NodeId.of(2)));
         assertEquals(MemberAccess.ALLOWED, accessOf(2));
     }
 }

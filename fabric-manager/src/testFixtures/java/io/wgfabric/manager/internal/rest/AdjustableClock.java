@@ -7,7 +7,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /** A clock that follows real time and that tests can advance. */
-final class AdjustableClock implements InstantSource {
+public final class AdjustableClock implements InstantSource {
     private final AtomicReference<Duration> offset = new AtomicReference<>(Duration.ZERO);
     private volatile @Nullable Instant frozenAt;
 
@@ -17,12 +17,12 @@ final class AdjustableClock implements InstantSource {
         return (base == null ? Instant.now() : base).plus(offset.get());
     }
 
-    void advance(Duration duration) {
+    public void advance(Duration duration) {
         offset.accumulateAndGet(duration, Duration::plus);
     }
 
     /** Freezes the clock. It then moves only when advanced, so tests can assert exact durations. */
-    void freeze() {
+    public void freeze() {
         frozenAt = Instant.now();
     }
 }

@@ -6,9 +6,12 @@ import io.wgfabric.api.common.NodeRole;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.internal.state.Operator;
 import io.wgfabric.api.security.OperatorRole;
-import io.wgfabric.core.internal.command.Command;
-import io.wgfabric.core.internal.command.InternalCommand;
 import io.wgfabric.core.internal.crypto.OperatorCredential;
+import io.wgfabric.core.internal.identity.IdentityCommands.CreateOperator;
+import io.wgfabric.core.internal.nodes.NodeCommands.JoinNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.QuarantineNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
+import io.wgfabric.core.internal.tokens.TokenCommands.CreateToken;
 import io.wgfabric.protocol.internal.crypto.CertificateAuthority;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
 import io.wgfabric.protocol.internal.crypto.NodeIdentity;
@@ -36,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * A fixture for testing REST API authorization. It runs managers and provides a client for each kind of caller in
  * {@code permissions.txt}.
  */
-final class ApiAuthorizationFixture implements AutoCloseable {
+public final class ApiAuthorizationFixture implements AutoCloseable {
     /** A placeholder response for a successfully opened stream. The real response never completes. */
     static final TestResponse STREAM_OPENED = new TestResponse(200, "", "", "", "", false, Version.HTTP_2);
 
@@ -59,13 +62,13 @@ final class ApiAuthorizationFixture implements AutoCloseable {
     ApiAuthorizationFixture() throws Exception {
         TestManager.JoinedNode other = admin.join("other");
         removed = admin.join("removed");
-        admin.submit(new Command.RemoveNode(removed.id(), "test"));
+        admin.submit(new RemoveNode(removed.id(), "test"));
         clients.put("nobody", admin.anonymousClient());
         clients.put("removed", admin.clientFor(removed));
         clients.put("other", admin.clientFor(other));
         OperatorCredential backup = OperatorCredential.generate();
         admin.submit(
-                new Command.CreateOperator(new Operator(backup.id(), "backup", OperatorRole.BACKUP, backup.hash())));
+                new CreateOperator(new Operator(backup.id(), "backup", OperatorRole.BACKUP, backup.hash())));
         clients.put("backup", admin.bearerClient(backup.reveal()));
         clients.put("viewer", viewer.operatorClient());
         clients.put("operator", operator.operatorClient());
@@ -90,7 +93,7 @@ final class ApiAuthorizationFixture implements AutoCloseable {
             results.put(caller.getKey(), call(caller.getValue(), route, target, manager));
         }
         TestManager.JoinedNode quarantined = admin.join(null, NodeRole.PEER);
-        admin.submit(new Command.QuarantineNode(quarantined.id(), "test"));
+        admin.submit(new QuarantineNode(quarantined.id(), "test"));
         results.put("quarantined", call(admin.clientFor(quarantined), route, quarantined.id(), admin));
         TestManager.JoinedNode self = admin.join(null, NodeRole.PEER);
         results.put("itself", call(admin.clientFor(self), route, self.id(), admin, self.keyPair()));
@@ -111,13 +114,13 @@ final class ApiAuthorizationFixture implements AutoCloseable {
         };
     }
 
-    static NodeId newNode(TestManager manager) {
+    public static NodeId newNode(TestManager manager) {
         return newNode(manager, manager.issueToken(NodeRole.PEER, 1).token().id());
     }
 
     static NodeId newPendingNode(TestManager manager) {
         TokenId token = TokenId.of(RANDOM.nextLong());
-        manager.submit(new InternalCommand.CreateToken(
+        manager.submit(new CreateToken(
                 token,
                 NodeRole.PEER,
                 null,
@@ -138,7 +141,7 @@ final class ApiAuthorizationFixture implements AutoCloseable {
     static NodeId newNode(TestManager manager, TokenId token) {
         NodeId id = NodeId.of(RANDOM.nextLong());
         NodeName name = new NodeName("n" + id.text());
-        manager.submit(new InternalCommand.JoinNode(
+        manager.submit(new JoinNode(
                 token, id, NodeRole.PEER, name, TestManager.newKeys(), TestManager.endpoints(), null));
         return id;
     }

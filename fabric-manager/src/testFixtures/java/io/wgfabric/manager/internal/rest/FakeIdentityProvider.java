@@ -38,38 +38,38 @@ import org.jspecify.annotations.Nullable;
 /** An OpenID Connect provider on loopback whose responses a test controls. */
 public final class FakeIdentityProvider implements AutoCloseable {
     public static final String CLIENT = "fabric";
-    static final String DEVICE_GRANT = "urn:ietf:params:oauth:grant-type:device_code";
-    static final String REFRESH_GRANT = "refresh_token";
+    public static final String DEVICE_GRANT = "urn:ietf:params:oauth:grant-type:device_code";
+    public static final String REFRESH_GRANT = "refresh_token";
 
     /** An authorization code to which the provider never responds. */
     static final String STALLED_CODE = "stalled";
 
     final AtomicInteger stalledRequests = new AtomicInteger();
     final AtomicInteger tokenRequests = new AtomicInteger();
-    final AtomicInteger keyRequests = new AtomicInteger();
+    public final AtomicInteger keyRequests = new AtomicInteger();
 
     /** The key that the provider publishes. */
-    volatile ECKey key = newKey();
+    public volatile ECKey key = newKey();
 
-    volatile String refreshTokenPrefix = "refresh-";
+    public volatile String refreshTokenPrefix = "refresh-";
 
     /** The ID token for every other grant, or empty for none. */
     public volatile String nextIdToken = "";
 
     /** The discovery document. */
-    final Map<String, Object> metadata = new ConcurrentHashMap<>();
+    public final Map<String, Object> metadata = new ConcurrentHashMap<>();
 
     /** The latest request to each path. */
-    final Map<String, Request> requests = new ConcurrentHashMap<>();
+    public final Map<String, Request> requests = new ConcurrentHashMap<>();
 
     /** The number of token responses. Only the refresh token of the last one is valid. */
-    final AtomicInteger issued = new AtomicInteger();
+    public final AtomicInteger issued = new AtomicInteger();
 
     private final Map<String, Reply> replies = new ConcurrentHashMap<>();
     private final HttpServer server;
     private final InstantSource clock;
 
-    record Request(Headers headers, Map<String, List<String>> form) {}
+    public record Request(Headers headers, Map<String, List<String>> form) {}
 
     private record Reply(int status, Object body) {}
 
@@ -92,11 +92,11 @@ public final class FakeIdentityProvider implements AutoCloseable {
     }
 
     /** Replaces the response for a path or a grant type. The body is sent as JSON unless it is a string. */
-    void reply(String pathOrGrant, int status, Object body) {
+    public void reply(String pathOrGrant, int status, Object body) {
         replies.put(pathOrGrant, new Reply(status, body));
     }
 
-    void restoreReply(String pathOrGrant) {
+    public void restoreReply(String pathOrGrant) {
         replies.remove(pathOrGrant);
     }
 
@@ -163,7 +163,7 @@ public final class FakeIdentityProvider implements AutoCloseable {
         return "http://127.0.0.1:" + server.getAddress().getPort();
     }
 
-    IdentityProvider settings() {
+    public IdentityProvider settings() {
         return settings(null);
     }
 
@@ -198,7 +198,7 @@ public final class FakeIdentityProvider implements AutoCloseable {
         return sign(claims, key);
     }
 
-    static String sign(JWTClaimsSet.Builder claims, ECKey signingKey) throws JOSEException {
+    public static String sign(JWTClaimsSet.Builder claims, ECKey signingKey) throws JOSEException {
         SignedJWT token = new SignedJWT(
                 new JWSHeader.Builder(JWSAlgorithm.ES256)
                         .keyID(signingKey.getKeyID())
@@ -208,7 +208,7 @@ public final class FakeIdentityProvider implements AutoCloseable {
         return token.serialize();
     }
 
-    static ECKey newKey() {
+    public static ECKey newKey() {
         try {
             return new ECKeyGenerator(Curve.P_256).keyIDFromThumbprint(true).generate();
         } catch (JOSEException e) {

@@ -11,8 +11,8 @@ import org.junit.jupiter.api.AfterEach;
 import tools.jackson.databind.JsonNode;
 
 /** Base class for REST API tests that need a new single manager for each test. */
-abstract class ManagerTestBase {
-    final TestManager manager = TestManager.start();
+public abstract class ManagerTestBase {
+    public final TestManager manager = TestManager.start();
 
     @AfterEach
     void stopManager() {
@@ -20,17 +20,17 @@ abstract class ManagerTestBase {
     }
 
     /** Sends a GET request as the admin, asserts that it succeeds and returns the body. */
-    JsonNode get(String path) throws Exception {
+    protected JsonNode get(String path) throws Exception {
         TestResponse response = manager.operatorClient().send("GET", path);
         assertStatus(200, response);
         return response.json();
     }
 
-    TestResponse postJoin(Object request) throws IOException, InterruptedException {
+    protected TestResponse postJoin(Object request) throws IOException, InterruptedException {
         return manager.anonymousClient().send("POST", "/v1/join", request);
     }
 
-    static JoinRequest peerJoinRequest(String token, @Nullable String name) {
+    protected static JoinRequest peerJoinRequest(String token, @Nullable String name) {
         return TestManager.joinRequest(token, NodeRole.PEER, name, KeyPairs.generateP256());
     }
 }

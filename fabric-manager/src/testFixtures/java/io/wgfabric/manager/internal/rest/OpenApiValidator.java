@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 import tools.jackson.databind.JsonNode;
 
 /** Validates responses against the OpenAPI document that a manager serves. */
-final class OpenApiValidator {
+public final class OpenApiValidator {
     /** Validates against the document in the repository. */
     static final OpenApiValidator PUBLISHED =
             new OpenApiValidator(Json.mapper().readTree(Path.of("../docs/reference/openapi.json")));
@@ -27,7 +27,7 @@ final class OpenApiValidator {
         routes().forEach(route -> routePatterns.put(route, Pattern.compile(route.replaceAll("\\{\\w+}", "[^/]+"))));
     }
 
-    static OpenApiValidator of(TestManager manager) throws Exception {
+    public static OpenApiValidator of(TestManager manager) throws Exception {
         TestResponse response = manager.anonymousClient().send("GET", OpenApiDocument.PATH);
         return new OpenApiValidator(Json.mapper().readTree(response.body()));
     }
@@ -37,7 +37,7 @@ final class OpenApiValidator {
     }
 
     /** Returns the routes of the OpenAPI document in order, each as {@code METHOD PATH}. */
-    List<String> routes() {
+    public List<String> routes() {
         List<String> routes = new ArrayList<>();
         for (Map.Entry<String, JsonNode> path : document.path("paths").properties()) {
             for (Map.Entry<String, JsonNode> method : path.getValue().properties()) {
@@ -53,7 +53,7 @@ final class OpenApiValidator {
     }
 
     /** Returns whether any operator role may use the route. */
-    boolean isForOperators(String route) {
+    public boolean isForOperators(String route) {
         return admits(route, "viewer|operator|admin");
     }
 

@@ -16,10 +16,19 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.AddDeviceRequest;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.OperatorRole;
-import io.wgfabric.core.internal.command.Command;
-import io.wgfabric.core.internal.command.InternalCommand;
-import io.wgfabric.core.internal.service.AgentlessDeviceMessages.SetGatewaysRequest;
-import io.wgfabric.core.internal.service.AgentlessDeviceService;
+import io.wgfabric.core.internal.devices.DeviceMessages.SetGatewaysRequest;
+import io.wgfabric.core.internal.devices.DeviceService;
+import io.wgfabric.core.internal.dns.DnsCommands.ChangeDns;
+import io.wgfabric.core.internal.identity.IdentityCommands.CreateOperator;
+import io.wgfabric.core.internal.ipam.IpamCommands.AddPool;
+import io.wgfabric.core.internal.ipam.IpamCommands.ReserveAddress;
+import io.wgfabric.core.internal.keys.KeyCommands.ActivateSigningKey;
+import io.wgfabric.core.internal.keys.KeyCommands.RetireSigningKey;
+import io.wgfabric.core.internal.keys.KeyCommands.RotateNodeKey;
+import io.wgfabric.core.internal.nodes.NodeCommands.QuarantineNode;
+import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
+import io.wgfabric.core.internal.routes.RouteCommands.SetHub;
+import io.wgfabric.core.internal.services.ServiceCommands.SetService;
 import io.wgfabric.manager.internal.server.TestCluster;
 import io.wgfabric.protocol.internal.crypto.Certificates;
 import io.wgfabric.protocol.internal.crypto.KeyPairs;
@@ -39,7 +48,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /** Builds a valid request for every route from the templates in {@code requests.txt}. */
-final class SampleRequests {
+public final class SampleRequests {
     private static final Map<String, String> BODIES = readBodies();
     private static final Random RANDOM = new Random();
     private static final AtomicInteger NETWORKS = new AtomicInteger();
@@ -74,7 +83,7 @@ final class SampleRequests {
         return BODIES.containsKey(route);
     }
 
-    static @Nullable String body(String route, TestManager manager) {
+    public static @Nullable String body(String route, TestManager manager) {
         return body(route, manager, KeyPairs.generateP256());
     }
 
@@ -142,7 +151,7 @@ final class SampleRequests {
     private static void makeGateway(NodeId node, TestManager manager) {
         List<String> gateways = List.of(node.text(), manager.context.self().text());
         SetGatewaysRequest request = new SetGatewaysRequest(gateways, null, null, null, null);
-        AgentlessDeviceService devices = manager.context.devices();
+        DeviceService devices = manager.context.devices();
         devices.setGateways(Actor.system("test"), TestCluster.newRequestId(), request)
                 .toCompletableFuture()
                 .join();
@@ -185,20 +194,20 @@ final class SampleRequests {
             return;
         }
         switch (route) {
-            case "POST /v1/nodes/{id}/release" -> manager.submit(new Command.QuarantineNode(node, "test"));
+            case "POST /v1/nodes/{id}/release" -> manager.submit(new QuarantineNode(node, "test"));
             case "PUT /v1/nodes/{id}/routes" -> {
                 advertised = List.of(nextSubnet(), nextSubnet());
-                manager.submit(new InternalCommand.AdvertiseRoutes(node, advertised));
+                manager.submit(new AdvertiseRoutes(node, advertised));
             }
             case "PUT /v1/nodes/{id}/hub" ->
-                manager.submit(new InternalCommand.AdvertiseRoutes(
+                manager.submit(new AdvertiseRoutes(
                         node, manager.view().cluster().orElseThrow().pools()));
             case "GET /v1/nodes/{id}/gateway-keys" -> {
                 prepare("PUT /v1/nodes/{id}/hub", node, manager);
-                manager.submit(new Command.SetHub(node, true));
+                manager.submit(new SetHub(node, true));
                 makeGateway(node, manager);
             }
-            case "POST /v1/nodes/{id}/keys" -> manager.submit(new Command.RotateNodeKey(node));
+            case "POST /v1/nodes/{id}/keys" -> manager.submit(new RotateNodeKey(node));
             default -> {
                 // Other routes need no preparation.
             }
@@ -212,29 +221,29 @@ final class SampleRequests {
             String name = UUID.randomUUID().toString();
             Operator operator =
                     new Operator(OperatorId.of(RANDOM.nextLong()), name, OperatorRole.VIEWER, Bytes.of(new byte[32]));
-            manager.submit(new Command.CreateOperator(operator));
+            manager.submit(new CreateOperator(operator));
             return path.replace("{operator}", operator.id().text());
         }
         if (path.contains("{address}")) {
             Address address = nextAddress();
-            manager.submit(new Command.ReserveAddress(address, new NodeName("n" + UUID.randomUUID())));
+            manager.submit(new ReserveAddress(address, new NodeName("n" + UUID.randomUUID())));
             return path.replace("{address}", address.toString());
         }
         if (path.contains("{network}")) {
             Prefix pool = Prefix.parse("192.168.255.0/24");
             if (manager.view().pool(pool).isEmpty()) {
-                manager.submit(new Command.AddPool(pool));
+                manager.submit(new AddPool(pool));
             }
             return path.replace("{network}/{length}", pool.toString());
         }
         if (path.contains("{name}")) {
             NodeName name = new NodeName("n" + UUID.randomUUID());
-            manager.submit(new Command.ChangeDns(null, List.of(new DnsRecord(name, "10.0.9.9")), List.of()));
+            manager.submit(new ChangeDns(null, List.of(new DnsRecord(name, "10.0.9.9")), List.of()));
             return path.replace("{name}", name.text());
         }
         if (path.contains("{service}")) {
             NodeName name = new NodeName("sample-service");
-            manager.submit(new Command.SetService(name, "sample"));
+            manager.submit(new SetService(name, "sample"));
             return path.replace("{service}", name.text());
         }
         if (path.contains("{key}")) {
@@ -293,11 +302,11 @@ final class SampleRequests {
                     .join();
         }
         if (tokenSigningKeys(manager).active() < tokenSigningKeys(manager).newest()) {
-            manager.submit(new InternalCommand.ActivateSigningKey(
+            manager.submit(new ActivateSigningKey(
                     SigningKeyType.TOKEN, tokenSigningKeys(manager).newest()));
         }
         if (!readyToRetire) {
-            manager.submit(new Command.RetireSigningKey(
+            manager.submit(new RetireSigningKey(
                     SigningKeyType.TOKEN, tokenSigningKeys(manager).oldest()));
         }
     }

@@ -11,9 +11,12 @@ import io.wgfabric.api.internal.state.JoinRule;
 import io.wgfabric.api.internal.state.ProviderAccount;
 import io.wgfabric.api.internal.state.User;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.internal.command.Command;
-import io.wgfabric.core.internal.command.InternalCommand;
-import io.wgfabric.core.internal.service.EnrollmentService;
+import io.wgfabric.core.internal.identity.EnrollmentService;
+import io.wgfabric.core.internal.identity.IdentityCommands.EnrollNode;
+import io.wgfabric.core.internal.identity.IdentityCommands.RecheckUsers;
+import io.wgfabric.core.internal.identity.IdentityCommands.SetIdentityProvider;
+import io.wgfabric.core.internal.identity.IdentityCommands.SetJoinRules;
+import io.wgfabric.core.internal.identity.IdentityCommands.UserCheck;
 import io.wgfabric.manager.internal.oidc.OpenIdClient.SignInAttempt;
 import io.wgfabric.manager.internal.server.TestCluster;
 import io.wgfabric.protocol.internal.codec.Json;
@@ -36,19 +39,19 @@ import tools.jackson.databind.JsonNode;
  * Gives a {@link TestManager} users and workloads. Each step configures the manager again, because a test of all routes
  * also replaces the provider and the join rules.
  */
-final class TestIdentities {
-    static final String SIGN_IN_PATH = "/v1/account/sign-in";
+public final class TestIdentities {
+    public static final String SIGN_IN_PATH = "/v1/account/sign-in";
     static final SignInAttempt ATTEMPT = new SignInAttempt("secret", URI.create("https://m1/ui/"));
-    static final Duration EXPIRY = Duration.ofDays(1);
+    public static final Duration EXPIRY = Duration.ofDays(1);
 
     /** Until a test decides otherwise, device codes stay pending and rechecks change nothing. */
-    final FakeIdentityProvider provider;
+    public final FakeIdentityProvider provider;
 
     private final TestManager manager;
     private final TestRestClient anonymous;
     private @Nullable Account latest;
 
-    record Account(Actor actor, TestRestClient client) {}
+    public record Account(Actor actor, TestRestClient client) {}
 
     TestIdentities(TestManager manager) {
         this.manager = manager;
@@ -61,23 +64,23 @@ final class TestIdentities {
     /** Lets the members of the group {@code staff} own nodes. */
     void configure() {
         var nodes = new IdentityProvider.UserNodes(new TreeSet<>(Set.of("staff")), 1_000, EXPIRY, false, true);
-        manager.submit(new Command.SetIdentityProvider(provider.settings(nodes)));
+        manager.submit(new SetIdentityProvider(provider.settings(nodes)));
     }
 
     /** Sets the user whom the provider confirms from now on. */
-    void confirm(String name, String... groups) {
+    public void confirm(String name, String... groups) {
         provider.nextIdToken = assertDoesNotThrow(() -> provider.sign(
                 provider.claims(name, name).claim("groups", List.of(groups)).claim("nonce", ATTEMPT.nonce())));
     }
 
     /** Signs a user in at the provider, and returns the {@code state} with which the browser comes back. */
-    String authorize(String name) {
+    public String authorize(String name) {
         configure();
         confirm(name, "staff");
         return ATTEMPT.state();
     }
 
-    Account signIn(String name) {
+    public Account signIn(String name) {
         JsonNode response = post(SIGN_IN_PATH, Map.of("code", "code", "state", authorize(name)));
         latest = new Account(
                 Actor.user(new Actor.User(provider.issuer(), name, name, null), ""),
@@ -99,7 +102,7 @@ final class TestIdentities {
                 .submit(
                         account.actor(),
                         TestCluster.newRequestId(),
-                        new InternalCommand.EnrollNode(token, NodeRole.PEER))
+                        new EnrollNode(token, NodeRole.PEER))
                 .toCompletableFuture()
                 .join()
                 .orThrow();
@@ -107,7 +110,7 @@ final class TestIdentities {
     }
 
     /** Joins a peer of the user who signed in last. */
-    TestManager.JoinedNode join(@Nullable String name) throws IOException, InterruptedException {
+    public TestManager.JoinedNode join(@Nullable String name) throws IOException, InterruptedException {
         return manager.join(
                 name,
                 NodeRole.PEER,
@@ -118,7 +121,7 @@ final class TestIdentities {
         String id = newAccount().actor().id();
         User user = manager.view().user(id).orElseThrow();
         TestManager.JoinedNode node = join(null);
-        manager.submit(new InternalCommand.RecheckUsers(List.of(new InternalCommand.UserCheck(
+        manager.submit(new RecheckUsers(List.of(new UserCheck(
                 user.id(),
                 Objects.requireNonNull(user.account()).signInRevision(),
                 ProviderAccount.CheckResult.REFUSED,
@@ -129,7 +132,7 @@ final class TestIdentities {
     }
 
     /** Starts the sign-in for a new node named {@code laptop}, or for the renewal of a node. */
-    NodeSignIn startNodeSignIn(@Nullable NodeId renewed) {
+    public NodeSignIn startNodeSignIn(@Nullable NodeId renewed) {
         configure();
         return Json.mapper()
                 .treeToValue(
@@ -137,7 +140,7 @@ final class TestIdentities {
                         NodeSignIn.class);
     }
 
-    static String approvalOf(NodeSignIn signIn) {
+    public static String approvalOf(NodeSignIn signIn) {
         return signIn.link().replaceFirst(".*#approve=", "");
     }
 
@@ -157,13 +160,13 @@ final class TestIdentities {
                 new TreeSet<>(Set.of("ci")),
                 null,
                 null);
-        manager.submit(new Command.SetJoinRules(List.of(rule)));
+        manager.submit(new SetJoinRules(List.of(rule)));
         return assertDoesNotThrow(
                 () -> provider.sign(provider.claims("job", UUID.randomUUID().toString())));
     }
 
     /** Sends a request without a credential, which must succeed. */
-    JsonNode post(String path, Object body) {
+    public JsonNode post(String path, Object body) {
         TestResponse response = assertDoesNotThrow(() -> anonymous.send("POST", path, body));
         TestResponse.assertStatus(200, response);
         return response.json();

@@ -19,31 +19,30 @@ import io.wgfabric.api.node.NodePublicKeys;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.OperatorRole;
 import io.wgfabric.core.TokenIssuer;
+import io.wgfabric.core.internal.audit.RejectedRequestAuditor;
 import io.wgfabric.core.internal.command.Command;
 import io.wgfabric.core.internal.command.CommandOutcome;
-import io.wgfabric.core.internal.command.InternalCommand;
+import io.wgfabric.core.internal.configs.NetmapPublisher;
 import io.wgfabric.core.internal.crypto.ManagerEncryptionKey;
 import io.wgfabric.core.internal.crypto.OperatorCredential;
+import io.wgfabric.core.internal.devices.DeviceService;
+import io.wgfabric.core.internal.keys.ClusterKeyring;
+import io.wgfabric.core.internal.keys.SealingKeyRotation;
+import io.wgfabric.core.internal.keys.SigningKeyRotation;
 import io.wgfabric.core.internal.log.InMemoryReplicatedLog;
-import io.wgfabric.core.internal.manager.ClusterKeyring;
-import io.wgfabric.core.internal.manager.NetmapPublisher;
-import io.wgfabric.core.internal.manager.PresharedKeyIssuer;
-import io.wgfabric.core.internal.manager.RejectedRequestAuditor;
-import io.wgfabric.core.internal.manager.SealingKeyRotation;
-import io.wgfabric.core.internal.manager.SigningKeyRotation;
+import io.wgfabric.core.internal.mesh.PresharedKeyIssuer;
+import io.wgfabric.core.internal.nodes.NodeCommands.JoinNode;
+import io.wgfabric.core.internal.nodes.NodeJoinService;
 import io.wgfabric.core.internal.presence.NodePresenceTracker;
 import io.wgfabric.core.internal.presence.OutdatedNetmapDetector;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
-import io.wgfabric.core.internal.service.AgentlessDeviceService;
 import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
-import io.wgfabric.core.internal.service.NodeJoinService;
+import io.wgfabric.manager.internal.configs.NetmapUpdateSender;
 import io.wgfabric.manager.internal.flows.FlowStore;
+import io.wgfabric.manager.internal.identity.CredentialUseTracker;
+import io.wgfabric.manager.internal.identity.OidcAuthenticator;
 import io.wgfabric.manager.internal.otlp.ExportStatus;
 import io.wgfabric.manager.internal.relay.RelayKeyIssuer;
-import io.wgfabric.manager.internal.rest.auth.AuthFilter;
-import io.wgfabric.manager.internal.rest.auth.CredentialUseTracker;
-import io.wgfabric.manager.internal.rest.auth.OidcAuthenticator;
-import io.wgfabric.manager.internal.rest.auth.PermissiveClientTrustManager;
 import io.wgfabric.manager.internal.server.ManagerHttpServer;
 import io.wgfabric.manager.internal.server.TestCluster;
 import io.wgfabric.manager.internal.server.TestHttpServerFactory;
@@ -83,29 +82,29 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /** A single test manager with a real REST API on loopback and an in-memory log. */
-final class TestManager implements AutoCloseable {
+public final class TestManager implements AutoCloseable {
     /** Short, because tests take a keepalive as the sign that a stream has no update. */
     private static final Duration KEEPALIVE_INTERVAL = Duration.ofSeconds(2);
 
     private static final int UNLIMITED = 1_000_000;
     private static final SecureRandom RANDOM = new SecureRandom();
 
-    final AdjustableClock clock = new AdjustableClock();
+    public final AdjustableClock clock = new AdjustableClock();
     private final Instant startedAt = clock.instant();
     final FaultInjectingLog log = new FaultInjectingLog(new InMemoryReplicatedLog());
 
     /** Created only if a test turns flow logs on. */
-    final Path flowDirectory = Path.of(System.getProperty("java.io.tmpdir"), "flows-" + UUID.randomUUID());
+    public final Path flowDirectory = Path.of(System.getProperty("java.io.tmpdir"), "flows-" + UUID.randomUUID());
 
-    final RestApiDependencies context;
-    final RestService service;
-    final SSLContext managerTls;
-    final OperatorCredential operator = OperatorCredential.generate();
+    public final RestApiDependencies context;
+    public final RestService service;
+    public final SSLContext managerTls;
+    public final OperatorCredential operator = OperatorCredential.generate();
     private final ServerSettings settings;
     private final AutoCloseable server;
     private @Nullable TestIdentities identities;
 
-    record JoinedNode(NodeId id, String name, KeyPair keyPair, SSLContext tls, JoinResponse joinResponse) {}
+    public record JoinedNode(NodeId id, String name, KeyPair keyPair, SSLContext tls, JoinResponse joinResponse) {}
 
     private TestManager(OperatorRole role, Duration stallTimeout, int burst) {
         this(role, stallTimeout, burst, TestHttpServerFactory.DEFAULT, TestCluster.settings("m1"));
@@ -128,7 +127,7 @@ final class TestManager implements AutoCloseable {
         ManagerEndpoints services =
                 new ManagerEndpoints("127.0.0.1:1", "127.0.0.1:2", FeatureLevels.LATEST, encryptionKey.publicKey());
         NodeName name = new NodeName("m1");
-        submit(fabric, new InternalCommand.JoinNode(null, self, NodeRole.MGMT, name, newKeys(), endpoints(), services));
+        submit(fabric, new JoinNode(null, self, NodeRole.MGMT, name, newKeys(), endpoints(), services));
         ClusterKeyring keyring = ClusterKeyring.tracking(
                 fabric::view,
                 view -> new SecretCipher(currentKey.apply(view).toArray()),
@@ -147,7 +146,7 @@ final class TestManager implements AutoCloseable {
                 new SigningKeyRotation(fabric, keyring, currentKey, clock),
                 new PresharedKeyIssuer(fabric, currentKey),
                 new RelayKeyIssuer(() -> Bytes.of(sealingKey)),
-                new AgentlessDeviceService(fabric, keyring, rejections, presence, currentKey),
+                new DeviceService(fabric, keyring, rejections, presence, currentKey),
                 netmaps,
                 rejections,
                 presence,
@@ -181,7 +180,7 @@ final class TestManager implements AutoCloseable {
                 settings);
     }
 
-    static TestManager start() {
+    public static TestManager start() {
         return new TestManager(OperatorRole.ADMIN, NetmapUpdateSender.STALL_TIMEOUT, UNLIMITED);
     }
 
@@ -194,7 +193,7 @@ final class TestManager implements AutoCloseable {
     }
 
     /** Starts a manager with a limit on unauthenticated requests. The limit never resets. */
-    static TestManager start(int burst) {
+    public static TestManager start(int burst) {
         return new TestManager(OperatorRole.ADMIN, NetmapUpdateSender.STALL_TIMEOUT, burst);
     }
 
@@ -206,7 +205,7 @@ final class TestManager implements AutoCloseable {
         return new TestManager(OperatorRole.ADMIN, NetmapUpdateSender.STALL_TIMEOUT, UNLIMITED, frontend, settings);
     }
 
-    ClusterTrustManager trust() {
+    public ClusterTrustManager trust() {
         return trust(clock);
     }
 
@@ -214,7 +213,7 @@ final class TestManager implements AutoCloseable {
      * Returns a TLS trust manager that checks certificate validity at a fixed time. That is the time at which this
      * {@code TestManager} started.
      */
-    ClusterTrustManager trustIgnoringExpiry() {
+    public ClusterTrustManager trustIgnoringExpiry() {
         return trust(InstantSource.fixed(startedAt));
     }
 
@@ -224,27 +223,27 @@ final class TestManager implements AutoCloseable {
                 keyring.ca().certificate(), keyring.cluster(), identity -> identity.role() == NodeRole.MGMT, time);
     }
 
-    NetmapVerifier netmapVerifier() {
+    public NetmapVerifier netmapVerifier() {
         return new NetmapVerifier(context.keyring().cluster(), context.keyring()::trustBundle, clock);
     }
 
-    FabricStateView view() {
+    public FabricStateView view() {
         return context.fabric().view();
     }
 
-    int port() {
+    public int port() {
         return settings.port();
     }
 
-    TestRestClient anonymousClient() {
+    public TestRestClient anonymousClient() {
         return new TestRestClient(port(), TlsContexts.context(trust()), null);
     }
 
-    TestRestClient operatorClient() {
+    public TestRestClient operatorClient() {
         return bearerClient(operator.reveal());
     }
 
-    TestRestClient bearerClient(String credential) {
+    public TestRestClient bearerClient(String credential) {
         return new TestRestClient(port(), TlsContexts.context(trust()), credential);
     }
 
@@ -261,7 +260,7 @@ final class TestManager implements AutoCloseable {
     }
 
     /** Creates a web UI sign-in link with the test's API credential, and returns the link's code. */
-    String newSignInCode() {
+    public String newSignInCode() {
         try {
             TestResponse response = operatorClient().send("POST", "/v1/sign-in/links");
             return response.json().path("link").asString().replaceFirst(".*#code=", "");
@@ -271,7 +270,7 @@ final class TestManager implements AutoCloseable {
     }
 
     /** Starts an identity provider on first use. */
-    TestIdentities identities() {
+    public TestIdentities identities() {
         if (identities == null) {
             identities = new TestIdentities(this);
         }
@@ -282,11 +281,11 @@ final class TestManager implements AutoCloseable {
         return new TestRestClient(port(), managerTls, null);
     }
 
-    TestRestClient clientFor(JoinedNode node) {
+    public TestRestClient clientFor(JoinedNode node) {
         return new TestRestClient(port(), node.tls(), null);
     }
 
-    CommandOutcome submit(Command command) {
+    public CommandOutcome submit(Command command) {
         return submit(context.fabric(), command);
     }
 
@@ -297,11 +296,11 @@ final class TestManager implements AutoCloseable {
                 .orThrow();
     }
 
-    TokenIssuer.IssuedToken issueToken(NodeRole role, int uses) {
+    public TokenIssuer.IssuedToken issueToken(NodeRole role, int uses) {
         return issueToken(CreateTokenRequest.of(role, Duration.ofHours(1), uses));
     }
 
-    TokenIssuer.IssuedToken issueToken(CreateTokenRequest request) {
+    public TokenIssuer.IssuedToken issueToken(CreateTokenRequest request) {
         return context.api()
                 .tokens()
                 .issue(Actor.system("test"), TestCluster.newRequestId(), request)
@@ -309,21 +308,21 @@ final class TestManager implements AutoCloseable {
                 .join();
     }
 
-    static NodePublicKeys newKeys() {
+    public static NodePublicKeys newKeys() {
         return new NodePublicKeys(newKey(), newKey());
     }
 
-    static PublicKey newKey() {
+    public static PublicKey newKey() {
         byte[] bytes = new byte[PublicKey.BYTES];
         RANDOM.nextBytes(bytes);
         return PublicKey.of(bytes);
     }
 
-    static NodeEndpoints endpoints() {
+    public static NodeEndpoints endpoints() {
         return new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821);
     }
 
-    static JoinRequest joinRequest(String token, NodeRole role, @Nullable String name, KeyPair tls) {
+    public static JoinRequest joinRequest(String token, NodeRole role, @Nullable String name, KeyPair tls) {
         return new JoinRequest(
                 TestCluster.newRequestId(),
                 token,
@@ -342,32 +341,32 @@ final class TestManager implements AutoCloseable {
                 FeatureLevels.LATEST);
     }
 
-    JoinedNode join(String name) throws IOException, InterruptedException {
+    public JoinedNode join(String name) throws IOException, InterruptedException {
         return join(name, NodeRole.PEER);
     }
 
-    JoinedNode join(@Nullable String name, NodeRole role) throws IOException, InterruptedException {
+    public JoinedNode join(@Nullable String name, NodeRole role) throws IOException, InterruptedException {
         return join(name, role, issueToken(role, 1).text());
     }
 
     /** Adds a peer with a chosen ID, without a request. */
-    void addPeer(NodeId id) {
+    public void addPeer(NodeId id) {
         addPeer(id, CreateTokenRequest.builder().build());
     }
 
-    void addPeer(NodeId id, CreateTokenRequest request) {
+    public void addPeer(NodeId id, CreateTokenRequest request) {
         var token = issueToken(request).token().id();
         var name = new NodeName("peer-" + id);
-        submit(new InternalCommand.JoinNode(token, id, NodeRole.PEER, name, newKeys(), endpoints(), null));
+        submit(new JoinNode(token, id, NodeRole.PEER, name, newKeys(), endpoints(), null));
     }
 
-    JoinedNode joinPending(String name) throws IOException, InterruptedException {
+    public JoinedNode joinPending(String name) throws IOException, InterruptedException {
         TestResponse token = operatorClient().send("POST", "/v1/tokens", Map.of("role", "peer", "needsApproval", true));
         assertStatus(201, token);
         return join(name, NodeRole.PEER, token.json().path("token").asString());
     }
 
-    JoinedNode join(@Nullable String name, NodeRole role, String token) throws IOException, InterruptedException {
+    public JoinedNode join(@Nullable String name, NodeRole role, String token) throws IOException, InterruptedException {
         KeyPair keyPair = KeyPairs.generateP256();
         TestResponse response = anonymousClient().send("POST", "/v1/join", joinRequest(token, role, name, keyPair));
         if (response.status() != 200) {

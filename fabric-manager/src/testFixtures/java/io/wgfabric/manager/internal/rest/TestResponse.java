@@ -8,23 +8,23 @@ import java.net.http.HttpClient.Version;
 import tools.jackson.databind.JsonNode;
 
 /** An HTTP response that a test received from a manager. */
-record TestResponse(
+public record TestResponse(
         int status, String body, String type, String retryAfter, String allow, boolean stale, Version version) {
 
-    JsonNode json() {
+    public JsonNode json() {
         return Json.mapper().readTree(body);
     }
 
     /** Returns the last segment of the RFC 9457 problem type, such as {@code token-expired}. */
-    String slug() {
+    public String slug() {
         return json().path("type").asString("").replace(ProblemDetails.PREFIX, "");
     }
 
-    static void assertStatus(int expected, TestResponse response) {
+    public static void assertStatus(int expected, TestResponse response) {
         assertEquals(expected, response.status, response.body);
     }
 
-    static void assertProblem(String expectedSlug, TestResponse response) {
+    public static void assertProblem(String expectedSlug, TestResponse response) {
         assertEquals(expectedSlug, response.slug(), response.body);
     }
 }

@@ -1,27 +1,27 @@
 package io.wgfabric.manager.internal.rest;
 
-import io.wgfabric.manager.internal.rest.auth.WebUiSessionStore;
+import io.wgfabric.manager.internal.identity.WebUiSessionStore;
 import io.wgfabric.protocol.internal.codec.Json;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
 import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse;
+import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /** A test HTTP client for one manager, with an optional credential. It validates responses against openapi.json. */
-final class TestRestClient {
+public final class TestRestClient {
     private final String baseUrl;
     private final HttpClient http;
     private final @Nullable String bearer;
 
-    TestRestClient(int port, SSLContext tls, @Nullable String bearer) {
+    public TestRestClient(int port, SSLContext tls, @Nullable String bearer) {
         this(
                 "https://127.0.0.1:" + port,
                 HttpClient.newBuilder().sslContext(tls).build(),
@@ -48,11 +48,11 @@ final class TestRestClient {
         return bearer == null ? builder : builder.header("Authorization", "Bearer " + bearer);
     }
 
-    TestResponse send(String method, String path) throws IOException, InterruptedException {
+    public TestResponse send(String method, String path) throws IOException, InterruptedException {
         return execute(request(path).method(method, BodyPublishers.noBody()).build());
     }
 
-    TestResponse send(String method, String path, Object body) throws IOException, InterruptedException {
+    public TestResponse send(String method, String path, Object body) throws IOException, InterruptedException {
         if (body instanceof byte[] bytes) {
             return execute(request(path)
                     .method(method, BodyPublishers.ofByteArray(bytes))
@@ -64,7 +64,7 @@ final class TestRestClient {
     }
 
     /** Sends a request with an idempotency key. The body is JSON text or an object to serialize. */
-    TestResponse send(String method, String path, @Nullable Object body, String idempotencyKey)
+    public TestResponse send(String method, String path, @Nullable Object body, String idempotencyKey)
             throws IOException, InterruptedException {
         String text = body instanceof String string ? string : Json.mapper().writeValueAsString(body);
         return execute(request(path)
@@ -108,7 +108,7 @@ final class TestRestClient {
     }
 
     /** Opens a stream, which the caller must close. */
-    InputStream openStream(String path) throws IOException, InterruptedException {
+    public InputStream openStream(String path) throws IOException, InterruptedException {
         HttpResponse<InputStream> response = http.send(request(path).build(), BodyHandlers.ofInputStream());
         if (response.statusCode() != 200) {
             throw new IOException("unexpected HTTP status " + response.statusCode());

@@ -42,7 +42,7 @@ public abstract class ClusterTestBase {
         return view(server).cluster().orElseThrow().featureLevel();
     }
 
-    static String api(ManagerServer server) {
+    protected static String api(ManagerServer server) {
         return Objects.requireNonNull(server.self().services()).api();
     }
 
@@ -53,17 +53,17 @@ public abstract class ClusterTestBase {
         return message;
     }
 
-    static String assertOneLineFailure(Class<? extends Exception> type, String text, Executable action) {
+    protected static String assertOneLineFailure(Class<? extends Exception> type, String text, Executable action) {
         String message = assertFailure(type, text, action);
         assertEquals(1, message.lines().count(), message);
         return message;
     }
 
-    interface IoSupplier<T> {
+    public interface IoSupplier<T> {
         T get() throws IOException;
     }
 
-    static <T> Supplier<T> unchecked(IoSupplier<T> supplier) {
+    protected static <T> Supplier<T> unchecked(IoSupplier<T> supplier) {
         return () -> {
             try {
                 return supplier.get();

@@ -7,7 +7,7 @@ import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.command.Command;
-import io.wgfabric.core.internal.manager.ClusterKeyring;
+import io.wgfabric.core.internal.keys.ClusterKeyring;
 import io.wgfabric.manager.internal.storage.PassphraseProvider;
 import io.wgfabric.manager.internal.storage.SealingKeyFile;
 import io.wgfabric.manager.internal.storage.ServerSettings;
@@ -72,11 +72,11 @@ public final class TestCluster implements AutoCloseable {
         return root.resolve(name);
     }
 
-    static ManagerDependencies environment() {
+    public static ManagerDependencies environment() {
         return environment(ReplicatedLogFactory::overTcp);
     }
 
-    static ManagerDependencies environment(ReplicatedLogFactory logFactory) {
+    public static ManagerDependencies environment(ReplicatedLogFactory logFactory) {
         return environment(logFactory, InstantSource.system());
     }
 
@@ -116,7 +116,7 @@ public final class TestCluster implements AutoCloseable {
         throw new IllegalStateException("no free port found after " + MAX_PORT_ATTEMPTS + " attempts", lastFailure);
     }
 
-    static List<Prefix> pools() {
+    public static List<Prefix> pools() {
         return List.of(Prefix.parse("10.0.0.0/16"), Prefix.parse("fd00::/64"));
     }
 
@@ -136,7 +136,7 @@ public final class TestCluster implements AutoCloseable {
         return join(name, token, environment());
     }
 
-    ManagerServer join(String name, String token, ManagerDependencies environment) throws IOException {
+    public ManagerServer join(String name, String token, ManagerDependencies environment) throws IOException {
         return track(ManagerServer.join(dataDirectory(name), settings(name), token, environment));
     }
 
@@ -145,7 +145,7 @@ public final class TestCluster implements AutoCloseable {
         return join(name, issueToken(tokenIssuer, NodeRole.MGMT, 1));
     }
 
-    TestPeer joinPeer(String name, ManagerServer tokenIssuer) throws IOException {
+    public TestPeer joinPeer(String name, ManagerServer tokenIssuer) throws IOException {
         return TestPeer.join(dataDirectory(name), issueToken(tokenIssuer, NodeRole.PEER, 1));
     }
 
@@ -157,16 +157,16 @@ public final class TestCluster implements AutoCloseable {
                         token, NodeRole.PEER, new NodeName(name), null, freePort(), freePort(), "127.0.0.1", null));
     }
 
-    ControlPlaneClient operatorClient(String manager) throws IOException {
+    public ControlPlaneClient operatorClient(String manager) throws IOException {
         return ManagerApiClientFactory.forDataDirectory(dataDirectory(manager));
     }
 
-    byte[] sealingKey(String manager) throws IOException {
+    public byte[] sealingKey(String manager) throws IOException {
         return SealingKeyFile.open(dataDirectory(manager).resolve("sealing.key"), PassphraseProvider.NONE)
                 .sealingKey();
     }
 
-    ManagerServer run(String name) throws IOException {
+    public ManagerServer run(String name) throws IOException {
         return run(name, environment());
     }
 

@@ -6,7 +6,7 @@ import io.wgfabric.agent.internal.membership.NodeClientFactory;
 import io.wgfabric.agent.internal.netmap.VerifiedNetmapStore;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.core.internal.manager.ClusterKeyring;
+import io.wgfabric.core.internal.keys.ClusterKeyring;
 import io.wgfabric.protocol.internal.client.ControlPlaneClient;
 import io.wgfabric.protocol.internal.client.ControlPlaneException;
 import io.wgfabric.protocol.internal.crypto.SecretCipher;
@@ -29,7 +29,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A test peer without a WireGuard interface. It joins, fetches netmaps and verifies them as an agent would. */
-final class TestPeer {
+public final class TestPeer {
     private final LocalNodeStore store;
     private final VerifiedNetmapStore guard;
 
@@ -43,52 +43,52 @@ final class TestPeer {
     }
 
     /** Joins a cluster as a peer that is named after its data directory. */
-    static TestPeer join(Path directory, String token) throws IOException {
+    public static TestPeer join(Path directory, String token) throws IOException {
         LocalNodeStore store = new LocalNodeStore(directory);
         TestCluster.joinAsPeer(store, String.valueOf(directory.getFileName()), token);
         return new TestPeer(store);
     }
 
     /** Returns this peer as if its agent had restarted. */
-    TestPeer restarted() throws IOException {
+    public TestPeer restarted() throws IOException {
         return new TestPeer(store);
     }
 
-    LocalNodeStore store() {
+    public LocalNodeStore store() {
         return store;
     }
 
-    NodeId id() throws IOException {
+    public NodeId id() throws IOException {
         return store.identity().node();
     }
 
-    Netmap acceptNetmap(String signedNetmap) throws IOException {
+    public Netmap acceptNetmap(String signedNetmap) throws IOException {
         return guard.accept(signedNetmap);
     }
 
     /** Fetches the latest netmap with retries, verifies it and stores it. */
-    Netmap syncNetmap() throws IOException {
+    public Netmap syncNetmap() throws IOException {
         return acceptNetmap(awaitNetmap());
     }
 
-    TrustBundle trustBundle() throws IOException {
+    public TrustBundle trustBundle() throws IOException {
         return store.identityStore().trustBundle();
     }
 
-    int caGeneration() throws IOException {
+    public int caGeneration() throws IOException {
         return trustBundle().generationOf(store.identityStore().certificate());
     }
 
-    String fetchNetmap() throws IOException {
+    public String fetchNetmap() throws IOException {
         return fetchNetmap(NodeClientFactory.of(store));
     }
 
     /** Fetches the signed netmap from a manager. Retries, because the test machine may be busy. */
-    String awaitNetmap() throws IOException {
+    public String awaitNetmap() throws IOException {
         return withRetry(NodeClientFactory.of(store));
     }
 
-    String awaitNetmap(String api) throws IOException {
+    public String awaitNetmap(String api) throws IOException {
         return withRetry(NodeClientFactory.of(store, List.of(api)));
     }
 
@@ -97,7 +97,7 @@ final class TestPeer {
     }
 
     /** Retries a request until a manager responds. All attempts use the same request ID. */
-    static <T> T withRetry(
+    public static <T> T withRetry(
             ControlPlaneClient client, String method, String path, @Nullable Object body, Class<T> responseType) {
         String requestId = UUID.randomUUID().toString();
         return withRetry(() -> client.call(method, path, body, responseType, requestId));
@@ -116,14 +116,14 @@ final class TestPeer {
     }
 
     /** Returns a copy of a netmap with the given version (epoch and revision), signed with the cluster's key. */
-    static String signNetmap(ManagerServer server, byte[] sealingKey, Netmap template, long epoch, Revision revision) {
+    public static String signNetmap(ManagerServer server, byte[] sealingKey, Netmap template, long epoch, Revision revision) {
         return ClusterKeyring.open(server.fabric().view(), new SecretCipher(sealingKey))
                 .signer()
                 .sign(new Netmap(
                         template.cluster(), epoch, revision, template.mtu(), template.pools(), template.members()));
     }
 
-    static void deleteRecursively(Path root) throws IOException {
+    public static void deleteRecursively(Path root) throws IOException {
         try (Stream<Path> tree = Files.walk(root)) {
             for (Path path : tree.sorted(Comparator.reverseOrder()).toList()) {
                 Files.delete(path);

@@ -2,8 +2,8 @@ package io.wgfabric.protocol.internal.access;
 
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.policy.AccessRule;
-import io.wgfabric.api.policy.PolicySelector;
 import io.wgfabric.api.policy.PolicySelector.Kind;
+import io.wgfabric.api.policy.PolicySelector;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

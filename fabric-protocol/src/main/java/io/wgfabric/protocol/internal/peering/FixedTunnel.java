@@ -3,8 +3,8 @@ package io.wgfabric.protocol.internal.peering;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.protocol.internal.netmap.Netmap;
 import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import io.wgfabric.protocol.internal.netmap.Netmap;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -112,7 +112,7 @@ public record Heartbeat(
      * @param devices at most {@link #MAX_DEVICES} reports: devices with a new handshake first, then the others
      *     round-robin
      */
-    public record ForwardingReport(List<Prefix> unreachableSubnets, List<AgentlessDeviceStatus> devices) {
+    public record ForwardingReport(List<Prefix> unreachableSubnets, List<DeviceStatus> devices) {
         public static final int MAX_DEVICES = 64;
 
         public ForwardingReport {

@@ -24,8 +24,12 @@ import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.PolicySelector;
-import io.wgfabric.core.internal.command.Command;
-import io.wgfabric.core.internal.command.InternalCommand;
+import io.wgfabric.core.internal.nodes.NodeCommands.JoinNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.QuarantineNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
+import io.wgfabric.core.internal.nodes.NodeCommands.UpdateNode;
+import io.wgfabric.core.internal.policy.PolicyCommands.SetPolicy;
+import io.wgfabric.manager.internal.configs.NetmapUpdateSender;
 import io.wgfabric.protocol.internal.client.NetmapStreamClient;
 import io.wgfabric.protocol.internal.codec.Json;
 import io.wgfabric.protocol.internal.netmap.Netmap;
@@ -403,7 +407,7 @@ class NetmapStreamResourceTest {
         TestManager.JoinedNode peer = manager.join("watching");
         try (NetmapStreamReader watch = new NetmapStreamReader(manager.clientFor(peer))) {
             watch.nextNetmap();
-            manager.submit(new Command.QuarantineNode(peer.id(), "laptop lost"));
+            manager.submit(new QuarantineNode(peer.id(), "laptop lost"));
 
             JsonNode last = watch.nextMessage("excluded");
             assertEquals("quarantined: laptop lost", last.path("excluded").asString());
@@ -421,7 +425,7 @@ class NetmapStreamResourceTest {
         TestManager.JoinedNode peer = manager.join("watching");
         try (NetmapStreamReader watch = new NetmapStreamReader(manager.clientFor(peer))) {
             watch.nextNetmap();
-            manager.submit(new Command.RemoveNode(peer.id(), "test"));
+            manager.submit(new RemoveNode(peer.id(), "test"));
 
             JsonNode last = watch.nextMessage("excluded");
             assertTrue(last.path("excluded").asString().startsWith("removed: "));
@@ -500,7 +504,7 @@ class NetmapStreamResourceTest {
     private void addPeers(int members) {
         TokenId token = manager.issueToken(NodeRole.PEER, members).token().id();
         for (int i = 0; i < members; i++) {
-            manager.submit(new InternalCommand.JoinNode(
+            manager.submit(new JoinNode(
                     token,
                     NodeId.of(1000 + i),
                     NodeRole.PEER,
@@ -512,7 +516,7 @@ class NetmapStreamResourceTest {
     }
 
     private void updatePort(NodeId node, int number) {
-        manager.submit(new InternalCommand.UpdateNode(
+        manager.submit(new UpdateNode(
                 node, new NodeEndpoints(List.of(Address.parse("192.0.2.7")), 10_000 + number, 60_000), null));
     }
 
@@ -599,7 +603,7 @@ class NetmapStreamResourceTest {
 
     private void allowOnly(String destination) {
         var rule = new AccessRule(List.of(PolicySelector.ANY), List.of(PolicySelector.parse(destination)), null);
-        manager.submit(new Command.SetPolicy(new AccessPolicy(null, List.of(rule), null)));
+        manager.submit(new SetPolicy(new AccessPolicy(null, List.of(rule), null)));
     }
 
     private static boolean isKeepalive(JsonNode line) {

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.identity.IdentityCommands.SetIdentityProvider;
 import io.wgfabric.javalin.internal.ConnectionLimits;
 import io.wgfabric.javalin.internal.RestServer;
 import io.wgfabric.manager.internal.server.TestCluster;
@@ -171,7 +171,7 @@ class ProxiedRequestTest {
     @Test
     void singleSignOnReturnsToThePublicUrl() throws Exception {
         try (var provider = new FakeIdentityProvider(manager.clock)) {
-            manager.submit(new Command.SetIdentityProvider(provider.settings()));
+            manager.submit(new SetIdentityProvider(provider.settings()));
             String options = manager.anonymousClient()
                     .send("GET", "/v1/sign-in?begin=browser")
                     .body();

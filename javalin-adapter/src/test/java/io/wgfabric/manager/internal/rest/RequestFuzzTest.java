@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.internal.state.FabricStateView;
 import io.wgfabric.api.internal.state.User;
-import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.keys.KeyCommands.RotateNodeKey;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -79,7 +79,7 @@ class RequestFuzzTest {
 
     private void fuzz(TestManager manager, int first, int end) throws Exception {
         TestManager.JoinedNode peer = manager.join("peer");
-        manager.submit(new Command.RotateNodeKey(peer.id()));
+        manager.submit(new RotateNodeKey(peer.id()));
         TestRestClient peerClient = manager.clientFor(peer);
         TestRestClient operator = manager.operatorClient();
         OpenApiValidator openApi = OpenApiValidator.of(manager);

@@ -17,11 +17,12 @@ import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.ipam.IpamCommands.ReserveAddress;
 import io.wgfabric.core.internal.log.RaftMemberStatus;
 import io.wgfabric.core.internal.log.RaftRole;
 import io.wgfabric.core.internal.log.ReplicatedLog;
-import io.wgfabric.core.internal.log.ReplicatedLogException;
 import io.wgfabric.core.internal.log.ReplicatedLogException.Outcome;
+import io.wgfabric.core.internal.log.ReplicatedLogException;
 import io.wgfabric.core.internal.log.contract.ReplicatedLogTestCluster.Member;
 import io.wgfabric.core.internal.replica.FabricStateReplica;
 import io.wgfabric.core.internal.replica.ReplicaDivergedException;
@@ -353,7 +354,7 @@ public abstract class ReplicatedLogContractTest {
     }
 
     private static void submit(FabricStateReplica replica, String requestId) throws Exception {
-        Command command = new Command.ReserveAddress(Address.parse("10.0.0.9"), new NodeName("node"));
+        Command command = new ReserveAddress(Address.parse("10.0.0.9"), new NodeName("node"));
         get(replica.submit(Actor.system("test"), new RequestId(requestId), command));
     }
 

@@ -1,9 +1,14 @@
 package io.wgfabric.manager.internal.rest.routing;
 
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.ANYONE;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.GET;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
+
 import io.wgfabric.protocol.internal.codec.Json;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
@@ -20,7 +25,16 @@ public final class OpenApiDocument {
 
     private byte @Nullable [] compactJson;
 
-    public void serve(RestExchange exchange) {
+
+    public List<ApiRoute> routes() {
+return List.of(
+route(GET, OpenApiDocument.PATH, this::serve, ANYONE)
+                        .named(ApiTag.CLUSTER, "getApiSpecification")
+                        .describedAs("Returns this OpenAPI document.")
+                        .returns(JsonNode.class));
+}
+
+    private void serve(RestExchange exchange) {
         exchange.sendBytes(ApiRoute.JSON, compactJson(exchange.publicUrl()));
     }
 

@@ -14,8 +14,8 @@ import static io.wgfabric.manager.http.RestRequest.MAX_HEADER_BYTES;
 
 import io.wgfabric.api.ApiProblemType;
 import io.wgfabric.api.CommandRejectedException;
-import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.CommandRejection;
 import io.wgfabric.api.UnavailableException;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;

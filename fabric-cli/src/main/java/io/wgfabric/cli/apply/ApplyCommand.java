@@ -1,0 +1,252 @@
+package io.wgfabric.cli.apply;
+
+import static io.wgfabric.cli.output.CountFormat.pluralize;
+
+import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.policy.FlowResult;
+import io.wgfabric.api.security.OperatorRole;
+import io.wgfabric.cli.flows.FlowFormatter;
+import io.wgfabric.cli.identity.OperatorCredentialCommand;
+import io.wgfabric.cli.output.ConfirmationPrompt;
+import io.wgfabric.cli.output.YamlCodec;
+import io.wgfabric.cli.policy.AccessPolicyCommand;
+import io.wgfabric.cli.support.AbstractApiCommand;
+import io.wgfabric.cli.support.InputFileOption;
+import io.wgfabric.manager.client.FabricClientException;
+import io.wgfabric.manager.client.model.CreateTokenResponse;
+import io.wgfabric.manager.internal.client.RestFabricClient;
+import io.wgfabric.manager.internal.policy.PolicyFile;
+import io.wgfabric.manager.internal.rest.messages.ApiResponses.SessionInfo;
+import io.wgfabric.protocol.internal.client.ControlPlaneClient;
+import io.wgfabric.protocol.internal.codec.Json;
+import io.wgfabric.protocol.internal.storage.AtomicFiles;
+import java.io.IOException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import tools.jackson.databind.JsonNode;
+
+/** Implements {@code fabric apply}, which makes the cluster match a configuration file. */
+@Command(
+        name = "apply",
+        description = {
+            "Apply a configuration file to the cluster. Shows a plan first and changes only what differs.",
+            "The file is YAML or JSON, as written by 'fabric export'."
+                    + " See docs/runbook/declarative-configuration.md."
+        },
+        footer = {
+            "  fabric apply -f fabric.yaml --dry-run        show the plan without applying it",
+            "  fabric apply -f fabric.yaml --secrets new    write new secrets to ./new",
+            "  fabric apply -f - < fabric.yaml              read standard input",
+        })
+public final class ApplyCommand extends AbstractApiCommand {
+    @Mixin
+    private InputFileOption input = new InputFileOption();
+
+    @Option(
+            names = "--dry-run",
+            description = "Show the planned changes, and the recorded flows that they would deny. Changes nothing.")
+    private boolean dryRun;
+
+    @Option(
+            names = "--secrets",
+            paramLabel = "DIR",
+            description = "Directory in which to save new join tokens and operator credentials, so that "
+                    + "they stay out of logs. Required if applying the file creates any.")
+    private @Nullable Path secretsDir;
+
+    @Mixin
+    private ConfirmationPrompt confirmation = new ConfirmationPrompt();
+
+    private record ApplyResult(
+            boolean changed,
+            List<String> steps,
+            List<String> notes,
+            List<String> files,
+            @Nullable FlowResult deniedFlows) {}
+
+    @Override
+    protected void run() throws IOException {
+        DeclarativeClusterConfig.Parsed desired = DeclarativeClusterConfig.read(input.file());
+        ConfigChangePlan plan = new ConfigChangePlan(new CurrentClusterConfig(client.api()), desired);
+        List<ConfigChangePlan.Step> steps = plan.steps();
+        List<String> lines = steps.stream().map(ConfigChangePlan.Step::text).toList();
+        if (printer.isTable()) {
+            lines.forEach(printer.out()::println);
+            plan.notes().forEach(note -> printer.out().println("! " + note));
+            printer.out().flush();
+        }
+        if (!plan.unapprovedNames().isEmpty()) {
+            throw new IOException("nothing was changed because " + NodeName.unapprovedError(plan.unapprovedNames()));
+        }
+        PolicyFile policy = plan.changedPolicy();
+        if (policy != null && plan.changedTags().isEmpty()) {
+            requirePassingTests(policy, "nothing was changed because ");
+        }
+        FlowResult denied = dryRun && plan.mayDenyFlows() ? previewFlows(plan) : null;
+        boolean shouldApply = !dryRun && !steps.isEmpty();
+        List<String> files = new ArrayList<>();
+        if (shouldApply) {
+            requireRetainedAdmin(plan);
+            prepareSecretsDir(steps);
+            confirmation.require("Apply " + formatChangeCount(steps) + "?");
+            for (int completed = 0; completed < steps.size(); completed++) {
+                try {
+                    execute(steps.get(completed)).ifPresent(secretFile -> files.add(secretFile.toString()));
+                } catch (FabricClientException | IOException e) {
+                    String progress = completed + " of " + formatChangeCount(steps);
+                    throw new IOException(
+                            "change '" + lines.get(completed) + "' failed after " + progress + ": " + e.getMessage()
+                                    + "; fix the problem and apply the file again",
+                            e);
+                }
+            }
+        }
+        printer.printValue(
+                new ApplyResult(shouldApply, lines, plan.notes(), files, denied),
+                () -> steps.isEmpty()
+                        ? "No changes.\n"
+                        : formatChangeCount(steps) + (shouldApply ? " applied." : " planned; nothing was changed.")
+                                + (files.isEmpty() ? "" : " New secrets: " + String.join(", ", files)) + "\n");
+    }
+
+    /** A failure is only a warning, because the new tags of thousands of nodes do not fit in one request. */
+    private @Nullable FlowResult previewFlows(ConfigChangePlan plan) throws IOException {
+        RestFabricClient api = client.api();
+        Optional<FlowResult> denied = tryRead(
+                "the list of flows that would be denied",
+                () -> AccessPolicyCommand.deniedFlows(api, plan.changedPolicy(), plan.changedTags())
+                        .value());
+        if (printer.isTable()) {
+            denied.map(FlowFormatter::preview).ifPresent(printer.out()::print);
+        }
+        return denied.orElse(null);
+    }
+
+    private static String formatChangeCount(List<ConfigChangePlan.Step> steps) {
+        return pluralize(steps.size(), "change");
+    }
+
+    private void requirePassingTests(PolicyFile file, String errorPrefix) throws IOException {
+        List<String> failures = client.api().testPolicy(file.policy()).value().failures();
+        if (!failures.isEmpty()) {
+            throw new IOException(errorPrefix + "the policy's tests failed: "
+                    + failures.stream().map(file::locate).collect(Collectors.joining("; ")));
+        }
+    }
+
+    /** Checks that the caller will remain an admin. Losing that role would leave the file half applied. */
+    private void requireRetainedAdmin(ConfigChangePlan plan) throws IOException {
+        SessionInfo session = client.api().getSignInOptions().value().session();
+        String admin = OperatorRole.ADMIN.text();
+        if (session == null || !session.role().equals(admin)) {
+            throw new IOException("applying a file requires the admin role; select an admin credential with --context");
+        }
+        String name = session.name();
+        if (session.operator() != null && plan.revokesOperator(name)) {
+            throw new IOException("applying the file would revoke " + name
+                    + ", your own credential; list it under 'operators' as 'fabric export' does");
+        }
+    }
+
+    private void prepareSecretsDir(List<ConfigChangePlan.Step> steps) throws IOException {
+        if (steps.stream()
+                .noneMatch(step -> step instanceof ConfigChangePlan.CreateTokenStep
+                        || step instanceof ConfigChangePlan.CreateOperatorStep)) {
+            return;
+        }
+        if (secretsDir == null) {
+            throw new IllegalArgumentException(
+                    "applying the file creates tokens or credentials; use --secrets DIR to save them");
+        }
+        for (ConfigChangePlan.Step step : steps) {
+            if (step instanceof ConfigChangePlan.CreateOperatorStep create && Files.exists(credentialFile(create))) {
+                throw new IOException(credentialFile(create) + " already exists; move it or choose another directory");
+            }
+        }
+        if (!Files.isDirectory(secretsDir)) {
+            AtomicFiles.createDirectory(secretsDir);
+        }
+    }
+
+    private Path credentialFile(ConfigChangePlan.CreateOperatorStep create) {
+        String name = URLEncoder.encode(create.name(), StandardCharsets.UTF_8).replace("+", "%20");
+        return Objects.requireNonNull(secretsDir).resolve(name + ".json");
+    }
+
+    private Optional<Path> execute(ConfigChangePlan.Step step) throws IOException {
+        if (step instanceof ConfigChangePlan.CreateOperatorStep create) {
+            var unused = OperatorCredentialCommand.create(
+                    client.api(), create.name(), create.config(), credentialFile(create));
+            return Optional.of(credentialFile(create));
+        }
+        if (step instanceof ConfigChangePlan.CreateTokenStep create) {
+            return Optional.of(createToken(create.request()));
+        }
+        if (step instanceof ConfigChangePlan.SetPolicyStep set) {
+            // The manager would count the lines of a failed test from the start of the section.
+            requirePassingTests(set.file(), "");
+            String text = set.file().text();
+            client.api()
+                    .setRawPolicy(
+                            text == null ? set.file().policy() : new ControlPlaneClient.YamlBody(text), false, null);
+        } else {
+            ((ConfigChangePlan.RequestStep) step).request().accept(client.api());
+        }
+        return Optional.empty();
+    }
+
+    /**
+     * Creates a join token and saves it to a file. Revokes it if saving fails, or later plans would count it as usable.
+     */
+    private Path createToken(CreateTokenRequest request) throws IOException {
+        CreateTokenResponse created = client.api().createToken(request).value();
+        TokenId id = created.info().id();
+        Path tokenFile = Objects.requireNonNull(secretsDir).resolve(id + ".token");
+        try {
+            AtomicFiles.write(tokenFile, (created.token() + "\n").getBytes(StandardCharsets.US_ASCII));
+        } catch (IOException e) {
+            client.api().revokeToken(id.text(), false);
+            throw e;
+        }
+        return tokenFile;
+    }
+
+    @Command(
+            name = "export",
+            description =
+                    "Print the cluster configuration in the format of 'fabric apply'. The output contains no secrets.",
+            footer = "  fabric export > fabric.yaml")
+    public static final class ExportCommand extends AbstractApiCommand {
+        @Override
+        protected void run() throws IOException {
+            var live = new CurrentClusterConfig(client.api());
+            JsonNode cluster = live.export().toFileTree();
+            printer.print(
+                    cluster,
+                    () -> format(cluster, live.policyText.flatMap(text -> PolicyFile.toBlock("policy", text))));
+        }
+
+        private static String format(JsonNode cluster, Optional<String> policyBlock) {
+            StringBuilder yaml = new StringBuilder();
+            cluster.forEachEntry((key, value) -> {
+                String formatted =
+                        YamlCodec.format(Json.mapper().createObjectNode().set(key, value));
+                yaml.append(key.equals("policy") ? policyBlock.orElse(formatted) : formatted);
+            });
+            return yaml.toString();
+        }
+    }
+}

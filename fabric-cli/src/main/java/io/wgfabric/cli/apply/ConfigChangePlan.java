@@ -1,0 +1,535 @@
+package io.wgfabric.cli.apply;
+
+import static io.wgfabric.cli.apply.DeclarativeClusterConfig.orEmpty;
+
+import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.UserSyntax;
+import io.wgfabric.api.internal.state.DnsSettings;
+import io.wgfabric.api.internal.state.JoinRule;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.DnsName;
+import io.wgfabric.api.net.DnsRecord;
+import io.wgfabric.api.net.DnsUpstream;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.security.UserInfo;
+import io.wgfabric.cli.apply.DeclarativeClusterConfig.DnsConfig;
+import io.wgfabric.cli.apply.DeclarativeClusterConfig.MeshConfig;
+import io.wgfabric.cli.apply.DeclarativeClusterConfig.NodeConfig;
+import io.wgfabric.cli.apply.DeclarativeClusterConfig.OperatorConfig;
+import io.wgfabric.cli.apply.DeclarativeClusterConfig.ServiceConfig;
+import io.wgfabric.cli.apply.DeclarativeClusterConfig.TokenConfig;
+import io.wgfabric.cli.output.YamlCodec;
+import io.wgfabric.manager.client.model.NodeInfo;
+import io.wgfabric.manager.internal.client.RestFabricClient;
+import io.wgfabric.manager.internal.policy.PolicyFile;
+import io.wgfabric.manager.internal.rest.messages.ApiRequests.IdentityProviderSettings;
+import io.wgfabric.manager.internal.rest.routing.YamlDocument;
+import io.wgfabric.protocol.internal.codec.Json;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * The API requests that make a cluster match a configuration file. They are in dependency order. The access policy
+ * comes right after the tags, so that it is active before any new route or token.
+ */
+final class ConfigChangePlan {
+    /** One change to the cluster. Its text starts with {@code +} (add), {@code -} (remove) or {@code ~} (modify). */
+    sealed interface Step {
+        String text();
+    }
+
+    record RequestStep(String text, Consumer<RestFabricClient> request) implements Step {}
+
+    record SetPolicyStep(String text, PolicyFile file) implements Step {}
+
+    record CreateTokenStep(String text, CreateTokenRequest request) implements Step {}
+
+    record CreateOperatorStep(String text, String name, OperatorConfig config) implements Step {}
+
+    /** Matches a line with a YAML comment. */
+    private static final Pattern COMMENT = Pattern.compile("^(?:[^\"#]|\"[^\"]*+\")*+#");
+
+    private final CurrentClusterConfig live;
+    private final YamlDocument document;
+    private final List<Step> steps = new ArrayList<>();
+    private final List<String> notes = new ArrayList<>();
+    private final SortedSet<NodeName> unapproved = new TreeSet<>();
+    private final Set<String> revokedOperators = new HashSet<>();
+    private final Map<String, Set<String>> changedTags = new TreeMap<>();
+    private final boolean endsWithPolicy;
+    private @Nullable PolicyFile changedPolicy;
+
+    ConfigChangePlan(CurrentClusterConfig live, DeclarativeClusterConfig.Parsed parsed) {
+        this.live = live;
+        document = parsed.document();
+        DeclarativeClusterConfig file = parsed.config();
+        SortedMap<String, NodeConfig> nodes = new TreeMap<>(orEmpty(file.nodes()));
+        nodes.keySet().stream()
+                .filter(name -> !live.nodes.containsKey(name))
+                .forEach(name -> notes.add("node " + name + " has not joined yet"));
+        nodes.keySet().retainAll(live.nodes.keySet());
+        nodes.keySet().stream()
+                .filter(this::isPending)
+                .forEach(name -> notes.add("node " + name + " is pending approval"));
+        nodes.keySet().removeIf(this::isPending);
+
+        planAddresses(
+                Objects.requireNonNullElse(file.pools(), live.pools),
+                Objects.requireNonNullElse(file.reservations(), live.reservations));
+
+        nodes.forEach(this::planTags);
+        planPolicy(file.policy(), parsed.policy());
+        endsWithPolicy = Objects.requireNonNullElse(file.policy(), live.policy).isObject();
+        nodes.forEach((name, desired) -> planHub(name, desired, true));
+        Optional.ofNullable(file.mesh()).ifPresent(this::planMesh);
+        nodes.forEach((name, desired) -> planHub(name, desired, false));
+        planRoutes(nodes);
+        // A name can move from a service to a DNS record, or the other way.
+        Optional.ofNullable(file.services()).ifPresent(this::planServiceRemovals);
+        Optional.ofNullable(file.dns()).ifPresent(this::planDns);
+        orEmpty(file.services()).forEach(this::planService);
+        Optional.ofNullable(file.tokens()).ifPresent(this::planTokens);
+        Optional.ofNullable(file.joinRules()).ifPresent(this::planJoinRules);
+        Optional.ofNullable(file.operators()).ifPresent(this::planOperators);
+        planSignIn(file.signIn());
+    }
+
+    List<Step> steps() {
+        return List.copyOf(steps);
+    }
+
+    List<String> notes() {
+        return List.copyOf(notes);
+    }
+
+    /** Returns the access policy that this plan will set, if any. */
+    @Nullable PolicyFile changedPolicy() {
+        return changedPolicy;
+    }
+
+    boolean mayDenyFlows() {
+        return changedPolicy != null || (endsWithPolicy && !changedTags.isEmpty());
+    }
+
+    /** Returns all future tags of the nodes whose tags this plan changes, by node name. */
+    Map<String, Set<String>> changedTags() {
+        return Map.copyOf(changedTags);
+    }
+
+    /** Returns the self-chosen names that the plan grants something to. It must not be applied if there are any. */
+    List<NodeName> unapprovedNames() {
+        return List.copyOf(unapproved);
+    }
+
+    boolean revokesOperator(String name) {
+        return revokedOperators.contains(name);
+    }
+
+    private void recordGrant(String name) {
+        if (live.nodes.containsKey(name) && isSelfNamed(name) && !isPending(name)) {
+            unapproved.add(new NodeName(name));
+        }
+    }
+
+    private boolean isSelfNamed(String name) {
+        return Boolean.TRUE.equals(node(name).enrollment().selfNamed());
+    }
+
+    private boolean isPending(String name) {
+        return node(name).lifecycle().status().equals("pending");
+    }
+
+    private static void requireUnreservedDomain(String domain) {
+        DnsSettings.reservedDomainError(domain).ifPresent(error -> {
+            throw new IllegalArgumentException(error.toString());
+        });
+    }
+
+    /** Runs a check that only a new or changed item must pass. Its error gets the line of the item at a path. */
+    private void check(Runnable check, Object... path) {
+        document.check(check, document.root(), path);
+    }
+
+    private void addRequest(String text, Consumer<RestFabricClient> request) {
+        steps.add(new RequestStep(text, request));
+    }
+
+    /** Plans the changes to pools. Removals come first, because a new pool may overlap the one that it replaces. */
+    private void planPools(List<Prefix> desired, Map<String, SortedSet<Address>> reservations) {
+        Set<Address> used = new TreeSet<>(live.usedAddresses);
+        reservations.values().forEach(used::addAll);
+        live.pools.stream().filter(pool -> !desired.contains(pool)).forEach(pool -> {
+            if (used.stream().anyMatch(pool::contains)) {
+                notes.add("pool " + pool + " is retained because it is in use; see 'fabric ipam list'");
+            } else {
+                addRequest("- pool " + pool, api -> api.removePool(pool));
+            }
+        });
+        desired.stream()
+                .distinct()
+                .filter(pool -> !live.pools.contains(pool))
+                .forEach(pool -> addRequest("+ pool " + pool, api -> api.addPool(pool)));
+    }
+
+    private void planAddresses(List<Prefix> pools, SortedMap<String, SortedSet<Address>> reservations) {
+        BiConsumer<String, Address> release = (name, address) ->
+                addRequest("- reservation " + address + " for " + name, api -> api.releaseAddress(address));
+        BiConsumer<String, Address> reserve = (name, address) -> {
+            if (!live.nodes.containsKey(name)) {
+                check(() -> new NodeName(name).requireUnreserved(), "reservations", name);
+            }
+            recordGrant(name);
+            addRequest(
+                    "+ reservation " + address + " for " + name,
+                    api -> api.reserveAddress(address, new NodeName(name)));
+        };
+        forEachMissing(live.reservations, reservations, release);
+        planPools(pools, reservations);
+        forEachMissing(reservations, live.reservations, reserve);
+    }
+
+    /** Calls the action for each (name, item) that is in {@code source} but not in {@code others}. */
+    private static <T> void forEachMissing(
+            Map<String, SortedSet<T>> source, Map<String, SortedSet<T>> others, BiConsumer<String, T> action) {
+        source.forEach((name, items) -> items.stream()
+                .filter(item -> !orEmpty(others.get(name)).contains(item))
+                .forEach(item -> action.accept(name, item)));
+    }
+
+    private NodeInfo node(String name) {
+        return Objects.requireNonNull(live.nodes.get(name));
+    }
+
+    private void addNodeUpdate(String name, String description, BiConsumer<RestFabricClient, String> request) {
+        String id = node(name).id().text();
+        addRequest("~ node " + name + ": " + description, api -> request.accept(api, id));
+    }
+
+    /** Plans a node's permanent tags. A temporary tag keeps its expiry, whether or not the file lists it. */
+    private void planTags(String name, NodeConfig desired) {
+        SortedSet<String> tags = new TreeSet<>(orEmpty(desired.tags()));
+        for (String tag : CurrentClusterConfig.temporaryTags(node(name))) {
+            if (tags.remove(tag)) {
+                notes.add("tag " + tag + " of node " + name + " stays temporary; apply again once it has ended");
+            }
+        }
+        SortedSet<String> current = CurrentClusterConfig.permanentTags(node(name));
+        if (!current.containsAll(tags)) {
+            recordGrant(name);
+        }
+        if (!tags.equals(current)) {
+            Set<String> all = new TreeSet<>(tags);
+            all.addAll(CurrentClusterConfig.temporaryTags(node(name)));
+            changedTags.put(name, all);
+            addNodeUpdate(name, "tags " + tags, (api, id) -> setPermanentTags(api, id, tags));
+        }
+    }
+
+    /** Reads the node again, because a temporary tag that has ended since the plan would come back permanently. */
+    private static void setPermanentTags(RestFabricClient api, String id, Set<String> permanent) {
+        NodeInfo node = api.getNode(id).value();
+        Set<String> tags = new HashSet<>(permanent);
+        tags.addAll(CurrentClusterConfig.temporaryTags(node));
+        api.setTags(id, tags, node.etag());
+    }
+
+    /** Plans a node's role in a hub-and-spoke network. Hubs are added before a topology change, removed after. */
+    private void planHub(String name, NodeConfig desired, boolean hub) {
+        NodeInfo node = node(name);
+        boolean manager = CurrentClusterConfig.isManager(node);
+        if (Objects.requireNonNullElse(desired.hub(), manager) != hub
+                || node.routing().hub() == hub) {
+            return;
+        }
+        if (hub && !manager && Collections.disjoint(CurrentClusterConfig.advertisedRoutes(node), live.pools)) {
+            notes.add("node " + name + " cannot be a hub until 'fabric peer advertise-routes hub' is run on it");
+        } else {
+            if (hub) {
+                recordGrant(name);
+            }
+            addNodeUpdate(name, hub ? "hub" : "not a hub", (api, id) -> api.setHub(id, hub));
+        }
+    }
+
+    private void planMesh(MeshConfig desired) {
+        if (!desired.toRequest().equals(live.mesh.toRequest())) {
+            addRequest(
+                    "~ mesh: topology " + desired.topology() + ", keys rotated "
+                            + (desired.rotateEvery() == null ? "on demand" : "every " + desired.rotateEvery())
+                            + (Objects.equals(desired.relayRate(), live.mesh.relayRate())
+                                    ? ""
+                                    : ", relay rate " + Objects.requireNonNullElse(desired.relayRate(), "default"))
+                            + (Objects.equals(desired.mtu(), live.mesh.mtu())
+                                    ? ""
+                                    : ", MTU " + Objects.toString(desired.mtu(), "default"))
+                            + (Objects.equals(desired.flowLogs(), live.mesh.flowLogs())
+                                    ? ""
+                                    : ", flow logs " + (desired.flowLogs() == null ? "off" : "on")),
+                    api -> api.setMesh(desired.toRequest(), null));
+        }
+        if (!Objects.equals(desired.presharedKeys(), live.mesh.presharedKeys())) {
+            boolean enabled = desired.presharedKeys() != null;
+            addRequest("~ mesh: pre-shared keys " + (enabled ? "on" : "off"), api -> api.setPresharedKeys(enabled));
+        }
+    }
+
+    /** Plans the changes to subnet routes. Removals come before additions, because two nodes may swap routes. */
+    private void planRoutes(SortedMap<String, NodeConfig> nodes) {
+        List<Runnable> additions = new ArrayList<>();
+        nodes.forEach((name, desired) -> {
+            Set<Prefix> approved = CurrentClusterConfig.approvedRoutes(node(name));
+            List<Prefix> advertised = CurrentClusterConfig.advertisedRoutes(node(name));
+            List<Prefix> target = new ArrayList<>();
+            for (Prefix subnet : orEmpty(desired.routes())) {
+                if (advertised.contains(subnet) || node(name).device() != null) {
+                    target.add(subnet);
+                } else {
+                    notes.add("node " + name + " does not advertise " + subnet + " yet");
+                }
+            }
+            List<Prefix> retained = target.stream().filter(approved::contains).toList();
+            if (retained.size() < approved.size()) {
+                addNodeUpdate(name, "routes " + retained, (api, id) -> api.approveRoutes(id, retained, false));
+            }
+            if (retained.size() < target.size()) {
+                recordGrant(name);
+                boolean sameSite = desired.sameSite() != null;
+                additions.add(() ->
+                        addNodeUpdate(name, "routes " + target, (api, id) -> api.approveRoutes(id, target, sameSite)));
+            }
+        });
+        additions.forEach(Runnable::run);
+    }
+
+    private void planServiceRemovals(SortedMap<String, ServiceConfig> desired) {
+        live.services.keySet().stream()
+                .filter(name -> !desired.containsKey(name))
+                .forEach(name -> addRequest("- service " + name, api -> api.removeService(name)));
+    }
+
+    private void planService(String name, ServiceConfig desired) {
+        if (!desired.equals(live.services.get(name))) {
+            addRequest(
+                    (live.services.containsKey(name) ? "~" : "+") + " service " + name + ": tag " + desired.tag(),
+                    api -> api.setService(name, desired.tag()));
+        }
+    }
+
+    private void planDns(DnsConfig desired) {
+        if (!desired.domain().equals(live.dns.domain())) {
+            check(() -> requireUnreservedDomain(desired.domain()), "dns", "domain");
+            addRequest("~ domain " + desired.domain(), api -> api.setDnsDomain(desired.domain()));
+        }
+        SortedMap<String, SortedSet<String>> records = orEmpty(desired.records());
+        Map<String, SortedSet<String>> retained = new TreeMap<>();
+        orEmpty(live.dns.records()).forEach((name, targets) -> {
+            if (orEmpty(records.get(name)).containsAll(targets)) {
+                retained.put(name, targets);
+            } else {
+                addRequest("- record " + name + " " + targets, api -> api.removeDnsRecords(name));
+            }
+        });
+        List<DnsRecord> all = new ArrayList<>();
+        records.forEach(
+                (name, targets) -> targets.forEach(target -> all.add(new DnsRecord(new DnsName(name), target))));
+        all.stream()
+                .filter(record -> !orEmpty(retained.get(record.name().text())).contains(record.target()))
+                // An SRV record can depend on an address record.
+                .sorted(Comparator.comparing(record -> record.type() == DnsRecord.Type.SRV))
+                .forEach(record -> addRecord(record, all));
+        Map<String, List<Endpoint>> upstreams = new TreeMap<>(orEmpty(live.dns.upstreams()));
+        upstreams.replaceAll((domain, servers) -> List.of());
+        upstreams.putAll(orEmpty(desired.upstreams()));
+        upstreams.forEach((domain, servers) -> {
+            if (!servers.equals(orEmpty(live.dns.upstreams()).get(domain))) {
+                if (!servers.isEmpty()) {
+                    check(() -> requireUnreservedDomain(domain), "dns", "upstreams", domain);
+                }
+                DnsUpstream upstream = new DnsUpstream(domain, servers);
+                addRequest("~ upstream " + domain + " " + servers, api -> api.setDnsUpstream(upstream));
+            }
+        });
+    }
+
+    private void addRecord(DnsRecord record, List<DnsRecord> all) {
+        check(
+                () -> record.name().asNodeName().ifPresent(NodeName::requireUnreserved),
+                "dns",
+                "records",
+                record.name().text());
+        Optional<String> host = record.host().map(NodeName::text);
+        host.ifPresent(this::recordGrant);
+        if (host.isPresent() && !live.nodes.containsKey(host.get()) && !record.refersToAddressIn(all)) {
+            notes.add("DNS record " + record.name() + " is skipped: node " + host.get()
+                    + " has not joined yet; apply again once it has");
+        } else {
+            addRequest("+ record " + record.name() + " " + record.target(), api -> api.addDnsRecord(record));
+        }
+    }
+
+    /** Returns the unique name of an owner, whom a file may also identify by ID or by a former name. */
+    private @Nullable String currentName(@Nullable String owner) {
+        return owner == null ? null : live.findOwner(owner).map(UserInfo::name).orElse(owner);
+    }
+
+    /** Rejects a token or credential that the managers would refuse only after its predecessor has been revoked. */
+    private void requireCreatable(String item, @Nullable String owner, @Nullable String ttl, Duration maxTtl) {
+        Long seconds = DeclarativeClusterConfig.toSeconds(ttl);
+        if (seconds != null && (seconds < 1 || seconds > maxTtl.toSeconds())) {
+            throw new IllegalArgumentException("the ttl of " + item + " must be from 1s to " + maxTtl.toDays() + "d");
+        }
+        if (owner == null) {
+            return;
+        }
+        UserInfo user = live.findOwner(owner).orElse(null);
+        if (user == null && !UserSyntax.isValidName(owner)) {
+            throw new IllegalArgumentException("the owner of " + item + " is neither a valid name nor a user's ID");
+        }
+        if (user != null && user.status() == UserInfo.Status.REMOVED) {
+            throw new IllegalArgumentException(
+                    "the owner of " + item + " was removed; change the file, or run: fabric user restore " + owner);
+        }
+    }
+
+    private void planTokens(List<TokenConfig> desired) {
+        List<TokenConfig> missing = new ArrayList<>(desired);
+        missing.replaceAll(token -> token.withOwner(currentName(token.owner())));
+        live.tokens.forEach((id, token) -> {
+            if (!missing.remove(token)) {
+                addRequest("- token " + id + " " + describe(token), api -> api.revokeToken(id, false));
+            }
+        });
+        missing.removeIf(this::hasAdmittedItsNode);
+        missing.forEach(token -> check(
+                () -> requireCreatable("a token", token.owner(), token.ttl(), ClusterLimits.MAX_TOKEN_TTL),
+                "tokens",
+                desired.indexOf(token)));
+        missing.forEach(token -> steps.add(new CreateTokenStep("+ token " + describe(token), token.toRequest())));
+    }
+
+    /** Returns whether a single-use token is for a node that has joined, and so need not be created again. */
+    private boolean hasAdmittedItsNode(TokenConfig token) {
+        NodeName name = token.name();
+        return name != null
+                && Objects.equals(token.uses(), 1)
+                && live.nodes.containsKey(name.text())
+                && !isSelfNamed(name.text());
+    }
+
+    private static String describe(TokenConfig token) {
+        return YamlCodec.format(DeclarativeClusterConfig.toTree(token))
+                .strip()
+                .replaceAll("\n +- ", " ")
+                .replace("\n", ", ")
+                .replaceAll("[\":]", "");
+    }
+
+    /** Plans the join rules as one step, because the API replaces them together. */
+    private void planJoinRules(List<JoinRule> desired) {
+        if (desired.equals(live.joinRules)) {
+            return;
+        }
+        Map<String, String> changes = new TreeMap<>();
+        live.joinRules.stream()
+                .filter(rule -> !desired.contains(rule))
+                .forEach(rule -> changes.put(rule.name(), "remove"));
+        desired.stream()
+                .filter(rule -> !live.joinRules.contains(rule))
+                .forEach(rule -> changes.put(rule.name(), changes.containsKey(rule.name()) ? "change" : "add"));
+        String summary = changes.entrySet().stream()
+                .map(change -> change.getValue() + " " + change.getKey())
+                .collect(Collectors.joining(", "));
+        addRequest("~ join rules: " + (changes.isEmpty() ? "reorder" : summary), api -> api.setJoinRules(desired));
+    }
+
+    /** Plans the changes to operator credentials. They are immutable, so a change of access replaces the credential. */
+    private void planOperators(SortedMap<String, OperatorConfig> desired) {
+        desired.forEach((name, listed) -> {
+            OperatorConfig config = listed.withOwner(currentName(listed.owner()));
+            OperatorConfig current = live.operators.get(name);
+            if (current == null || !current.grantsSameAccess(config)) {
+                check(
+                        () -> requireCreatable(
+                                "operator " + name, config.owner(), config.ttl(), ClusterLimits.MAX_GRANT_DURATION),
+                        "operators",
+                        name);
+                if (current != null) {
+                    revoke(name, current);
+                }
+                steps.add(new CreateOperatorStep("+ operator " + name + " (" + config.summary() + ")", name, config));
+            } else if (live.expiredOperators.contains(name)) {
+                notes.add("operator " + name + " has expired; to replace it, revoke it and apply again");
+            } else if (config.description() != null && !config.equals(current)) {
+                notes.add("operator " + name + " keeps its description until the credential is replaced");
+            }
+        });
+        live.operators.forEach((name, config) -> {
+            if (!desired.containsKey(name)) {
+                revoke(name, config);
+            }
+        });
+    }
+
+    private void revoke(String name, OperatorConfig config) {
+        revokedOperators.add(name);
+        addRequest("- operator " + name + " (" + config.summary() + ")", api -> api.revokeOperator(name));
+    }
+
+    private void planPolicy(@Nullable JsonNode desired, @Nullable PolicyFile file) {
+        boolean exists = !live.policy.equals(DeclarativeClusterConfig.NONE);
+        if (file == null) {
+            if (desired != null && exists) {
+                addRequest("- policy", RestFabricClient::removePolicy);
+            }
+            return;
+        }
+        boolean hasSameRules = live.policy.equals(desired);
+        // A file without comments, such as a JSON export, does not erase the stored ones.
+        List<String> comments = commentLines(Objects.toString(file.text(), ""));
+        if (hasSameRules && (comments.isEmpty() || comments.equals(commentLines(live.policyText.orElse(""))))) {
+            return;
+        }
+        file.policy().nodeNames().forEach(name -> recordGrant(name.text()));
+        changedPolicy = file;
+        steps.add(new SetPolicyStep((exists ? "~" : "+") + " policy" + (hasSameRules ? ": comments" : ""), file));
+    }
+
+    private static List<String> commentLines(String yaml) {
+        return yaml.lines().map(String::strip).filter(COMMENT.asPredicate()).toList();
+    }
+
+    private void planSignIn(@Nullable JsonNode desired) {
+        if (desired == null || live.hasSignIn(desired)) {
+            return;
+        }
+        SignInSection.describeLosses(desired, live).ifPresent(notes::add);
+        if (desired.equals(DeclarativeClusterConfig.NONE)) {
+            addRequest("- sign-in", RestFabricClient::removeIdentityProvider);
+        } else {
+            addRequest(
+                    live.signIn.equals(DeclarativeClusterConfig.NONE) ? "+ sign-in" : "~ sign-in",
+                    api -> api.setIdentityProvider(Json.mapper().treeToValue(desired, IdentityProviderSettings.class)));
+        }
+    }
+}

@@ -1,0 +1,243 @@
+package io.wgfabric.cli.apply;
+
+import io.wgfabric.api.TokenInfo;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.state.JoinRule.StoredJoinRule;
+import io.wgfabric.api.internal.state.JoinRule;
+import io.wgfabric.api.internal.state.User;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.net.PoolUsage;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.GatewaySettings;
+import io.wgfabric.api.node.TagGrant;
+import io.wgfabric.api.security.Provenance;
+import io.wgfabric.api.security.UserInfo;
+import io.wgfabric.cli.apply.DeclarativeClusterConfig.DnsConfig;
+import io.wgfabric.cli.apply.DeclarativeClusterConfig.MeshConfig;
+import io.wgfabric.cli.apply.DeclarativeClusterConfig.NodeConfig;
+import io.wgfabric.cli.apply.DeclarativeClusterConfig.OperatorConfig;
+import io.wgfabric.cli.apply.DeclarativeClusterConfig.ServiceConfig;
+import io.wgfabric.cli.apply.DeclarativeClusterConfig.TokenConfig;
+import io.wgfabric.cli.mesh.RelayRateFormat;
+import io.wgfabric.cli.nodes.NodeCommand;
+import io.wgfabric.cli.output.TimeFormat;
+import io.wgfabric.cli.tokens.TokenCommand;
+import io.wgfabric.manager.client.model.AddressAllocationInfo;
+import io.wgfabric.manager.client.model.DnsNameInfo;
+import io.wgfabric.manager.client.model.DnsResponse;
+import io.wgfabric.manager.client.model.NodeInfo;
+import io.wgfabric.manager.internal.client.RestFabricClient;
+import io.wgfabric.manager.internal.rest.messages.ApiResponses.MeshResponse;
+import io.wgfabric.manager.internal.rest.messages.OperatorInfo;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * The current configuration of a running cluster. It is fetched once, for comparison with a {@link
+ * DeclarativeClusterConfig}.
+ */
+final class CurrentClusterConfig {
+    final List<Prefix> pools;
+    final SortedMap<String, SortedSet<Address>> reservations = new TreeMap<>();
+
+    /** The addresses that nodes, tokens or the devices' gateways use. */
+    final SortedSet<Address> usedAddresses = new TreeSet<>();
+
+    final MeshConfig mesh;
+
+    final SortedMap<String, NodeInfo> nodes = new TreeMap<>();
+
+    final DnsConfig dns;
+    final SortedMap<String, ServiceConfig> services = new TreeMap<>();
+
+    /** The currently valid join tokens by ID, newest first. */
+    final Map<String, TokenConfig> tokens = new LinkedHashMap<>();
+
+    final List<JoinRule> joinRules;
+    final SortedMap<String, OperatorConfig> operators = new TreeMap<>();
+    final Set<String> expiredOperators = new HashSet<>();
+
+    // Kept as received, so that an export omits no unknown field.
+    final JsonNode policy;
+    final Optional<String> policyText;
+    final JsonNode signIn;
+
+    private final RestFabricClient client;
+    private @Nullable List<UserInfo> users;
+
+    CurrentClusterConfig(RestFabricClient client) {
+        this.client = client;
+        pools = client.listPools().value().stream().map(PoolUsage::pool).toList();
+        client.listNodes().value().forEach(node -> nodes.put(node.name().text(), node));
+        boolean hasDevices = nodes.values().stream().anyMatch(node -> node.device() != null);
+        for (AddressAllocationInfo row : client.listAddresses().value()) {
+            NodeName name = row.reservedFor();
+            boolean ofGateways = GatewaySettings.RESERVED_NAME.equals(name);
+            if (row.node() != null || row.token() != null || (ofGateways && hasDevices)) {
+                usedAddresses.add(row.address());
+            }
+            if (name != null && !ofGateways) {
+                reservations
+                        .computeIfAbsent(name.text(), key -> new TreeSet<>())
+                        .add(row.address());
+            }
+        }
+        MeshResponse settings = client.getMesh().value();
+        mesh = new MeshConfig(
+                settings.topology(),
+                duration(settings.rotateEverySeconds()),
+                RelayRateFormat.format(settings.relayMbps()),
+                settings.mtu(),
+                settings.presharedKeys(),
+                settings.flowLogs());
+        dns = dnsConfig(client.getDns().value());
+        client.listServices()
+                .value()
+                .forEach(service -> services.put(service.name().text(), new ServiceConfig(service.tag())));
+        List<TokenInfo> allTokens = client.listTokens().value();
+        Map<TokenId, String> owners = TokenCommand.ownerNames(client, allTokens);
+        allTokens.stream()
+                .filter(token -> token.state().equals("valid"))
+                .sorted(Comparator.comparing(TokenInfo::expires).reversed())
+                .forEach(token -> tokens.put(token.id().text(), tokenConfig(token, owners.get(token.id()))));
+        joinRules = client.getJoinRules().value().items().stream()
+                .map(StoredJoinRule::rule)
+                .toList();
+        client.listOperators().value().forEach(this::addOperator);
+        JsonNode activePolicy = client.getPolicy().json();
+        policyText = activePolicy.optional("text").map(JsonNode::asString);
+        policy = activePolicy.optional("policy").orElse(DeclarativeClusterConfig.NONE);
+        signIn = client.getIdentityProvider().json().optional("provider").orElse(DeclarativeClusterConfig.NONE);
+    }
+
+    private void addOperator(OperatorInfo operator) {
+        Instant expires = operator.expires();
+        Provenance origin = operator.provenance();
+        String ttl = expires == null
+                ? null
+                : duration(Duration.between(origin.created(), expires).toSeconds());
+        operators.put(
+                operator.name(),
+                new OperatorConfig(operator.role(), operator.tags(), operator.owner(), ttl, origin.description()));
+        if (expires != null && expires.isBefore(Instant.now())) {
+            expiredOperators.add(operator.name());
+        }
+    }
+
+    List<UserInfo> users() {
+        if (users == null) {
+            users = client.listUsers().value();
+        }
+        return users;
+    }
+
+    /** Finds an owner as the managers do: by name or ID, or else by the first name of a local user. */
+    Optional<UserInfo> findOwner(String owner) {
+        List<UserInfo> all = users();
+        return Stream.of(owner, User.idOf("", owner))
+                .flatMap(key -> all.stream().filter(user -> key.equals(user.name()) || key.equals(user.id())))
+                .findFirst();
+    }
+
+    boolean hasSignIn(JsonNode desired) {
+        return SignInSection.matches(desired, signIn, client);
+    }
+
+    DeclarativeClusterConfig export() {
+        SortedMap<String, NodeConfig> customized = new TreeMap<>();
+        // An ephemeral node would be gone when the file is applied.
+        nodes.entrySet().stream()
+                .filter(node -> !node.getValue().enrollment().ephemeral())
+                .forEach(node -> customized.put(node.getKey(), nodeConfig(node.getValue())));
+        customized.values().removeIf(NodeConfig.DEFAULT::equals);
+        List<TokenConfig> sorted = tokens.values().stream()
+                .sorted(Comparator.comparing(TokenConfig::toString))
+                .toList();
+        return new DeclarativeClusterConfig(
+                pools, reservations, mesh, customized, dns, services, sorted, joinRules, operators, policy, signIn);
+    }
+
+    private NodeConfig nodeConfig(NodeInfo node) {
+        boolean hub = node.routing().hub();
+        SortedSet<Prefix> routes = approvedRoutes(node);
+        boolean sameSite = routes.stream()
+                .filter(route -> route.length() > 0)
+                .anyMatch(route -> nodes.values().stream()
+                        .filter(other -> !other.equals(node))
+                        .flatMap(other -> approvedRoutes(other).stream())
+                        .anyMatch(other -> other.length() > 0 && other.overlaps(route)));
+        return new NodeConfig(permanentTags(node), hub == isManager(node) ? null : hub, routes, sameSite);
+    }
+
+    static List<String> temporaryTags(NodeInfo node) {
+        return NodeCommand.tagGrants(node).stream().map(TagGrant::tag).toList();
+    }
+
+    static SortedSet<String> permanentTags(NodeInfo node) {
+        SortedSet<String> tags = new TreeSet<>(node.enrollment().tags());
+        tags.removeAll(temporaryTags(node));
+        return tags;
+    }
+
+    static boolean isManager(NodeInfo node) {
+        return node.role().equals(NodeRole.MGMT.text());
+    }
+
+    static SortedSet<Prefix> approvedRoutes(NodeInfo node) {
+        return new TreeSet<>(Objects.requireNonNullElse(node.routing().routes(), List.<Prefix>of()));
+    }
+
+    static List<Prefix> advertisedRoutes(NodeInfo node) {
+        return Objects.requireNonNullElse(node.routing().advertisedRoutes(), List.of());
+    }
+
+    private static DnsConfig dnsConfig(DnsResponse response) {
+        SortedMap<String, SortedSet<String>> records = new TreeMap<>();
+        for (DnsNameInfo name : response.names()) {
+            if (!name.node()) {
+                records.computeIfAbsent(name.name().text(), key -> new TreeSet<>())
+                        .add(name.target());
+            }
+        }
+        SortedMap<String, List<Endpoint>> upstreams = new TreeMap<>();
+        response.upstreams().forEach(upstream -> upstreams.put(upstream.domain(), upstream.servers()));
+        return new DnsConfig(response.domain(), records, upstreams);
+    }
+
+    private static TokenConfig tokenConfig(TokenInfo token, @Nullable String owner) {
+        return new TokenConfig(
+                token.role(),
+                token.uses(),
+                duration(Duration.between(token.notBefore(), token.expires()).toSeconds()),
+                token.tags(),
+                token.address(),
+                token.needsApproval(),
+                token.ephemeral(),
+                duration(token.graceSeconds()),
+                token.name(),
+                owner,
+                token.provenance().description());
+    }
+
+    private static @Nullable String duration(@Nullable Long seconds) {
+        return seconds == null ? null : TimeFormat.formatExact(seconds);
+    }
+}

@@ -1,0 +1,386 @@
+package io.wgfabric.cli.apply;
+
+import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.internal.state.DnsSettings;
+import io.wgfabric.api.internal.state.JoinRule;
+import io.wgfabric.api.internal.state.MeshSettings;
+import io.wgfabric.api.internal.state.Topology;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.DnsName;
+import io.wgfabric.api.net.DnsRecord;
+import io.wgfabric.api.net.DnsUpstream;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.security.OperatorRole;
+import io.wgfabric.cli.mesh.RelayRateFormat;
+import io.wgfabric.cli.output.TimeFormat;
+import io.wgfabric.cli.support.InputFile;
+import io.wgfabric.manager.internal.oidc.ProviderTrustManager;
+import io.wgfabric.manager.internal.oidc.WorkloadJwt;
+import io.wgfabric.manager.internal.policy.PolicyFile;
+import io.wgfabric.manager.internal.rest.messages.ApiRequests.IdentityProviderSettings;
+import io.wgfabric.manager.internal.rest.messages.ApiRequests;
+import io.wgfabric.manager.internal.rest.routing.StrictYamlParser;
+import io.wgfabric.manager.internal.rest.routing.YamlDocument;
+import io.wgfabric.protocol.internal.codec.Json;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
+import tools.jackson.databind.node.StringNode;
+
+/**
+ * The declarative cluster configuration that {@code fabric export} writes and {@code fabric apply} reads. An omitted
+ * (null) section is left unchanged; a present section is authoritative. Values are normalized, so that equivalent
+ * configurations are equal.
+ *
+ * @param reservations reserved addresses by node name
+ * @param nodes per-node settings; unlisted nodes are left unchanged
+ * @param services services by name
+ * @param tokens the currently valid join tokens
+ * @param joinRules the rules that admit workloads, in the order in which they are tried
+ * @param operators credentials by name
+ * @param policy {@link #NONE}, or an {@link AccessPolicy}
+ * @param signIn {@link #NONE}, or {@link IdentityProviderSettings}
+ */
+public record DeclarativeClusterConfig(
+        @Nullable List<Prefix> pools,
+        @Nullable SortedMap<String, SortedSet<Address>> reservations,
+        @Nullable MeshConfig mesh,
+        @Nullable SortedMap<String, NodeConfig> nodes,
+        @Nullable DnsConfig dns,
+        @Nullable SortedMap<String, ServiceConfig> services,
+        @Nullable List<TokenConfig> tokens,
+        @Nullable List<JoinRule> joinRules,
+        @Nullable SortedMap<String, OperatorConfig> operators,
+        @Nullable JsonNode policy,
+        @Nullable JsonNode signIn) {
+    /** The YAML value that turns off a cluster setting. An empty value is rejected as a likely mistake. */
+    static final JsonNode NONE = StringNode.valueOf("none");
+
+    private static final int MAX_BYTES = 2 << 20;
+    private static final int MAX_INLINED_BYTES = 32 << 10;
+
+    /**
+     * Mesh-wide settings.
+     *
+     * @param rotateEvery the key rotation interval, such as {@code 30d}; null for never
+     * @param relayRate see {@link RelayRateFormat}; null for the default
+     * @param mtu the upper bound of the overlay MTU; null for the default
+     */
+    record MeshConfig(
+            String topology,
+            @Nullable String rotateEvery,
+            @Nullable String relayRate,
+            @Nullable Integer mtu,
+            @Nullable Boolean presharedKeys,
+            @Nullable Boolean flowLogs) {
+        MeshConfig {
+            Duration interval = rotateEvery == null ? null : TimeFormat.parseDuration(rotateEvery);
+            MeshSettings settings =
+                    new MeshSettings(Topology.parse(topology), interval, toMbps(relayRate), mtu, flowLogs);
+            Integer mbps = settings.relayMbps();
+            mtu = settings.mtu();
+            flowLogs = settings.flowLogs();
+            rotateEvery = normalizeDuration(rotateEvery);
+            relayRate = mbps == null ? null : RelayRateFormat.format(mbps);
+            presharedKeys = falseToNull(presharedKeys);
+        }
+
+        private static @Nullable Integer toMbps(@Nullable String rate) {
+            return rate == null ? null : RelayRateFormat.parse(rate);
+        }
+
+        ApiRequests.MeshSettingsRequest toRequest() {
+            return new ApiRequests.MeshSettingsRequest(
+                    topology, toSeconds(rotateEvery), toMbps(relayRate), mtu, flowLogs);
+        }
+    }
+
+    /**
+     * The desired settings of one node.
+     *
+     * @param tags the permanent tags
+     * @param hub null for the default: managers are hubs, other nodes are not
+     * @param routes the approved subnet routes
+     * @param sameSite whether other nodes may route the same subnets, for failover
+     */
+    record NodeConfig(
+            @Nullable SortedSet<String> tags,
+            @Nullable Boolean hub,
+            @Nullable SortedSet<Prefix> routes,
+            @Nullable Boolean sameSite) {
+        static final NodeConfig DEFAULT = new NodeConfig(null, null, null, null);
+
+        NodeConfig {
+            tags = emptyToNull(tags);
+            routes = emptyToNull(routes);
+            sameSite = falseToNull(sameSite);
+        }
+    }
+
+    /** The cluster's DNS settings. Each name has {@link DnsRecord} targets; upstreams are keyed by private domain. */
+    record DnsConfig(
+            String domain,
+            @Nullable SortedMap<String, SortedSet<String>> records,
+            @Nullable SortedMap<String, List<Endpoint>> upstreams) {
+        DnsConfig {
+            var unused = new DnsSettings(domain, List.of(), List.of()); // validates the domain
+            SortedMap<String, SortedSet<String>> targets = new TreeMap<>();
+            orEmpty(records)
+                    .forEach((name, values) -> values.forEach(target -> {
+                        Address address = new DnsRecord(new DnsName(name), target).address();
+                        targets.computeIfAbsent(name, key -> new TreeSet<>()).add(Objects.toString(address, target));
+                    }));
+            records = targets.isEmpty() ? null : targets;
+            SortedMap<String, List<Endpoint>> servers = new TreeMap<>(orEmpty(upstreams));
+            servers.entrySet()
+                    .removeIf(entry -> new DnsUpstream(entry.getKey(), entry.getValue())
+                            .servers()
+                            .isEmpty());
+            upstreams = servers.isEmpty() ? null : servers;
+        }
+    }
+
+    /**
+     * A join token in the configuration file. It is matched to existing tokens by its settings. Defaults: one use (0 is
+     * unlimited) and a TTL of one hour.
+     */
+    record TokenConfig(
+            String role,
+            @Nullable Integer uses,
+            @Nullable String ttl,
+            @Nullable SortedSet<String> tags,
+            @Nullable Address address,
+            @Nullable Boolean needsApproval,
+            @Nullable Boolean ephemeral,
+            @Nullable String grace,
+            @Nullable NodeName name,
+            @Nullable String owner,
+            @Nullable String description) {
+        TokenConfig {
+            role = NodeRole.parse(role) == NodeRole.MGMT ? "manager" : role;
+            uses = Objects.requireNonNullElse(uses, 1);
+            ttl = normalizeDuration(Objects.requireNonNullElse(ttl, "1h"));
+            tags = emptyToNull(tags);
+            needsApproval = falseToNull(needsApproval);
+            ephemeral = falseToNull(ephemeral);
+            grace = normalizeDuration(grace);
+            if (name != null) {
+                name.requireUnreserved();
+            }
+        }
+
+        TokenConfig withOwner(@Nullable String user) {
+            return new TokenConfig(
+                    role, uses, ttl, tags, address, needsApproval, ephemeral, grace, name, user, description);
+        }
+
+        CreateTokenRequest toRequest() {
+            return new CreateTokenRequest(
+                    NodeRole.parse(role).text(),
+                    toSeconds(ttl),
+                    uses,
+                    List.copyOf(orEmpty(tags)),
+                    address,
+                    ephemeral,
+                    null,
+                    needsApproval,
+                    toSeconds(grace),
+                    name,
+                    description,
+                    owner,
+                    null);
+        }
+    }
+
+    /** A service, whose replicas are among the nodes with the tag. */
+    record ServiceConfig(String tag) {}
+
+    /** An operator credential. A file may give only its role instead of an object. */
+    public record OperatorConfig(
+            String role,
+            @Nullable SortedSet<String> tags,
+            @Nullable String owner,
+            @Nullable String ttl,
+            @Nullable String description) {
+        public OperatorConfig {
+            if (tags != null && tags.isEmpty()) {
+                throw new IllegalArgumentException(
+                        "the tags of a credential must not be empty; omit them for no limit");
+            }
+            ttl = normalizeDuration(ttl);
+            if (OperatorRole.parse(role) != OperatorRole.OPERATOR && tags != null) {
+                throw new IllegalArgumentException("only a credential with the role operator can be limited to tags");
+            }
+        }
+
+        OperatorConfig withOwner(@Nullable String user) {
+            return new OperatorConfig(role, tags, user, ttl, description);
+        }
+
+        boolean isPermanentAdmin() {
+            return role.equals(OperatorRole.ADMIN.text()) && ttl == null;
+        }
+
+        boolean grantsSameAccess(OperatorConfig other) {
+            return other.equals(new OperatorConfig(role, tags, owner, ttl, other.description));
+        }
+
+        public String summary() {
+            return role
+                    + (tags == null ? "" : ", limited to tags " + tags)
+                    + (owner == null ? "" : ", owned by " + owner)
+                    + (ttl == null ? "" : ", valid for " + ttl);
+        }
+    }
+
+    /** A configuration file, and its policy as it is written there. */
+    public record Parsed(
+            YamlDocument document,
+            DeclarativeClusterConfig config,
+            @Nullable PolicyFile policy) {}
+
+    /** Reads a configuration file. If it is invalid, throws IllegalArgumentException with the line of the error. */
+    public static Parsed read(InputFile input) throws IOException {
+        YamlDocument document = StrictYamlParser.parse(input.read(MAX_BYTES), input.toString(), "pools");
+        ObjectNode tree = document.root();
+        PolicyFile policy = null;
+        if (isEnabled(document, "policy")) {
+            policy = PolicyFile.read(document, "policy");
+            tree.set("policy", toTree(policy.policy()));
+        }
+        if (isEnabled(document, "signIn")) {
+            tree.set("signIn", SignInSection.read(document, input));
+        }
+        for (JsonNode rule : tree.path("joinRules")) {
+            if (rule instanceof ObjectNode fields) {
+                inline(document, fields, "joinRules", "jwks", input);
+                inline(document, fields, "joinRules", "ca", input);
+            }
+        }
+        tree.path("operators").properties().stream()
+                .filter(entry -> entry.getValue().isString())
+                .forEach(entry -> entry.setValue(tree.objectNode().set("role", entry.getValue())));
+        DeclarativeClusterConfig config = document.convert(tree, DeclarativeClusterConfig.class);
+        config.validate(document);
+        return new Parsed(document, config, policy);
+    }
+
+    private static boolean isEnabled(YamlDocument document, String section) {
+        JsonNode value = document.root().optional(section).orElse(NONE);
+        if (!value.isObject() && !value.equals(NONE)) {
+            throw document.error("'" + section + "' must be a mapping, or none", document.root(), section);
+        }
+        return value.isObject();
+    }
+
+    private void validate(YamlDocument document) {
+        JsonNode root = document.root();
+        for (String section : List.of("reservations", "nodes")) {
+            for (String name : root.path(section).propertyNames()) {
+                document.check(() -> NodeName.parse(name), root, section, name);
+            }
+        }
+        for (String name : orEmpty(services).keySet()) {
+            document.check(() -> new NodeName(name).requireUnreserved(), root, "services", name);
+        }
+        Set<String> ruleNames = new HashSet<>();
+        for (int i = 0; joinRules != null && i < joinRules.size(); i++) {
+            JoinRule rule = joinRules.get(i);
+            if (!ruleNames.add(rule.name())) {
+                throw document.error("the names under 'joinRules' must be unique", root, "joinRules", i);
+            }
+            document.check(() -> validateKeys(rule), root, "joinRules", i);
+        }
+        if (operators != null && operators.values().stream().noneMatch(OperatorConfig::isPermanentAdmin)) {
+            throw document.error(
+                    "at least one credential under 'operators' must be an admin without a ttl", root, "operators");
+        }
+    }
+
+    private static void validateKeys(JoinRule rule) {
+        try {
+            Optional.ofNullable(rule.jwks()).ifPresent(WorkloadJwt::parseKeys);
+            Optional.ofNullable(rule.ca()).ifPresent(ProviderTrustManager::context);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException("invalid join rule " + rule.name() + ": " + e.getMessage(), e);
+        }
+    }
+
+    /** Replaces the field {@code NAMEFile}, a path relative to the configuration file, with {@code NAME}. */
+    static void inline(YamlDocument document, ObjectNode fields, String section, String name, InputFile file)
+            throws IOException {
+        JsonNode path = fields.remove(name + "File");
+        if (path == null) {
+            return;
+        }
+        String field = document.locate(section + "." + name + "File", fields, name + "File");
+        if (!path.isString() || fields.has(name)) {
+            throw new IllegalArgumentException(field + " must be a path, and cannot be combined with " + name);
+        }
+        Path source = file.path().resolveSibling(path.asString());
+        if (!Files.isReadable(source)) {
+            // The value is omitted in case it is the secret itself.
+            throw new IOException(field + " does not name a readable file");
+        }
+        fields.put(name, new String(new InputFile(source).read(MAX_INLINED_BYTES), StandardCharsets.UTF_8).strip());
+    }
+
+    /** Returns this configuration in the form that {@link #read} accepts. */
+    JsonNode toFileTree() {
+        JsonNode tree = toTree(this).deepCopy();
+        tree.path("operators").properties().stream()
+                .filter(entry -> entry.getValue().size() == 1)
+                .forEach(entry -> entry.setValue(entry.getValue().path("role")));
+        SignInSection.formatDurations(tree.path("signIn"));
+        return tree;
+    }
+
+    static JsonNode toTree(Object value) {
+        return Json.mapper().valueToTree(value);
+    }
+
+    public static @Nullable Long toSeconds(@Nullable String duration) {
+        return duration == null ? null : TimeFormat.parseDuration(duration).toSeconds();
+    }
+
+    private static @Nullable String normalizeDuration(@Nullable String duration) {
+        return duration == null
+                ? null
+                : TimeFormat.formatExact(TimeFormat.parseDuration(duration).toSeconds());
+    }
+
+    private static @Nullable Boolean falseToNull(@Nullable Boolean flag) {
+        return Boolean.TRUE.equals(flag) ? flag : null;
+    }
+
+    private static <T> @Nullable SortedSet<T> emptyToNull(@Nullable SortedSet<T> items) {
+        return items == null || items.isEmpty() ? null : items;
+    }
+
+    public static <T> SortedSet<T> orEmpty(@Nullable SortedSet<T> items) {
+        return items == null ? Collections.emptySortedSet() : items;
+    }
+
+    static <V> SortedMap<String, V> orEmpty(@Nullable SortedMap<String, V> items) {
+        return items == null ? Collections.emptySortedMap() : items;
+    }
+}

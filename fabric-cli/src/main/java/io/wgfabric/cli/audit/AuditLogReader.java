@@ -1,0 +1,89 @@
+package io.wgfabric.cli.audit;
+
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.cli.support.InputFile;
+import io.wgfabric.core.AuditVerifier;
+import io.wgfabric.manager.client.model.AuditEntryInfo;
+import io.wgfabric.manager.client.model.AuditPage;
+import io.wgfabric.manager.internal.client.RestFabricClient;
+import io.wgfabric.protocol.internal.codec.Json;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
+import java.util.function.Consumer;
+import tools.jackson.core.JacksonException;
+
+/** Reads and verifies audit log entries. They come from an export file, or from the managers in pages. */
+final class AuditLogReader {
+    private static final int PAGE_SIZE = 1_000;
+
+    /** One line of an export file: an entry and the hash of its predecessor. */
+    record ExportLine(Bytes previousHash, AuditEntryInfo entry) {
+        String json() {
+            return Json.mapper().writeValueAsString(this);
+        }
+    }
+
+    private final AuditVerifier verifier = new AuditVerifier();
+    private final boolean nodeLog;
+    private long cursor;
+
+    AuditLogReader(boolean nodeLog, long after) {
+        this.nodeLog = nodeLog;
+        cursor = after;
+    }
+
+    AuditVerifier verifier() {
+        return verifier;
+    }
+
+    /**
+     * Reads and verifies audit entries up to the latest. After a failure, the next call resumes where this one stopped.
+     */
+    void readToEnd(RestFabricClient client, Consumer<ExportLine> handler) throws BrokenChainException {
+        AuditPage page;
+        do {
+            page = client.readAuditLog(nodeLog, cursor, PAGE_SIZE).value();
+            Bytes previousHash = page.previousHash();
+            for (AuditEntryInfo entry : page.items()) {
+                verifyAndHandle(new ExportLine(previousHash, entry), handler);
+                previousHash = entry.hash();
+            }
+        } while (page.items().size() == PAGE_SIZE);
+    }
+
+    void readFile(InputFile file, Consumer<ExportLine> handler) throws IOException {
+        try (BufferedReader in = new BufferedReader(new InputStreamReader(file.open(), StandardCharsets.UTF_8))) {
+            long lineNumber = 0;
+            for (String text = in.readLine(); text != null; text = in.readLine()) {
+                lineNumber++;
+                ExportLine line;
+                try {
+                    line = Json.mapper().readValue(text, ExportLine.class);
+                } catch (JacksonException e) {
+                    throw new BrokenChainException(
+                            "line " + lineNumber + " of " + file + " is not a valid audit entry");
+                }
+                verifyAndHandle(line, handler);
+            }
+        }
+    }
+
+    private void verifyAndHandle(ExportLine line, Consumer<ExportLine> handler) throws BrokenChainException {
+        String error = verifier.check(line.previousHash(), line.entry().toEntry());
+        if (error != null) {
+            throw new BrokenChainException("audit log verification failed: " + error);
+        }
+        cursor = line.entry().number();
+        handler.accept(line);
+    }
+
+    static final class BrokenChainException extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        BrokenChainException(String message) {
+            super(message);
+        }
+    }
+}

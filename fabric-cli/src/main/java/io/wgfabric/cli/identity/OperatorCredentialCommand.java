@@ -1,0 +1,256 @@
+package io.wgfabric.cli.identity;
+
+import static io.wgfabric.cli.output.TableCellFormatter.text;
+
+import io.wgfabric.api.security.AccessItem;
+import io.wgfabric.api.security.OperatorRole;
+import io.wgfabric.cli.apply.DeclarativeClusterConfig.OperatorConfig;
+import io.wgfabric.cli.apply.DeclarativeClusterConfig;
+import io.wgfabric.cli.output.ConfirmationPrompt;
+import io.wgfabric.cli.output.TableCellFormatter;
+import io.wgfabric.cli.output.TextTable;
+import io.wgfabric.cli.output.TimeFormat;
+import io.wgfabric.cli.support.AbstractApiCommand;
+import io.wgfabric.cli.support.LazySubcommands;
+import io.wgfabric.cli.support.OutputFiles;
+import io.wgfabric.manager.internal.client.CreatedOperatorCredential;
+import io.wgfabric.manager.internal.client.RestFabricClient;
+import io.wgfabric.manager.internal.rest.messages.OperatorInfo;
+import io.wgfabric.protocol.internal.codec.Json;
+import io.wgfabric.protocol.internal.storage.AtomicFiles;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.TypeConversionException;
+import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.databind.node.ObjectNode;
+
+/** Implements {@code fabric operator}, which manages API credentials. */
+@Command(
+        name = "operator",
+        description = "Create, list and revoke API credentials for operators, or sign in.",
+        footer = "  fabric operator create alice --role operator --out alice.json")
+@LazySubcommands({
+    OperatorCredentialCommand.CreateCommand.class,
+    OperatorCredentialCommand.ListCommand.class,
+    OperatorCredentialCommand.RevokeCommand.class,
+    LoginCommand.class
+})
+public final class OperatorCredentialCommand {
+
+    static final class RoleConverter implements ITypeConverter<OperatorRole> {
+        @Override
+        public OperatorRole convert(String text) {
+            try {
+                return OperatorRole.parse(text);
+            } catch (IllegalArgumentException e) {
+                throw new TypeConversionException(String.valueOf(e.getMessage()));
+            }
+        }
+    }
+
+    @Command(
+            name = "create",
+            description =
+                    "Create an operator credential. The secret is generated locally; the managers store only its hash.",
+            footer = {
+                "  fabric operator create alice --role operator --out alice.json",
+                "  fabric operator create dashboard --role viewer",
+                "  fabric operator create bob --role admin --owner bob --ttl 90d",
+                "  fabric operator create ci --tag runner --description \"build pipeline\"",
+                "  fabric operator create nightly --role backup",
+            })
+    static final class CreateCommand extends AbstractApiCommand {
+        @Parameters(
+                paramLabel = "NAME",
+                description = "Name of the person or program that will use the credential, e.g. alice or dashboard.")
+        private String name = "";
+
+        @Option(
+                names = "--role",
+                paramLabel = "ROLE",
+                converter = RoleConverter.class,
+                description = "Role: viewer, operator, admin, or backup (can only take backups)."
+                        + " Required without --tag.")
+        private @Nullable OperatorRole role;
+
+        @Option(
+                names = "--tag",
+                paramLabel = "TAG",
+                description = "Allow changes only to nodes and tokens that have no other tags than these."
+                        + " Repeatable. Implies --role operator. Default: no limit.")
+        private List<String> tags = List.of();
+
+        @Option(
+                names = "--ttl",
+                paramLabel = "DURATION",
+                description = "Credential lifetime, e.g. 12h or 90d. Default: no expiry.")
+        private @Nullable String ttl;
+
+        @Option(
+                names = "--owner",
+                paramLabel = "NAME",
+                description = "User who holds the credential, so that 'fabric user remove' ends it and all"
+                        + " that it has created. An unknown name creates a local user.")
+        private @Nullable String owner;
+
+        @Option(
+                names = "--description",
+                paramLabel = "TEXT",
+                description = "Purpose of the credential, shown to other operators.")
+        private @Nullable String description;
+
+        @Option(
+                names = "--out",
+                paramLabel = "FILE",
+                description = "Write the credential to FILE, readable only by its owner. Default: standard output.")
+        private @Nullable Path outputFile;
+
+        @Override
+        protected void run() throws IOException {
+            if (role == null && tags.isEmpty()) {
+                throw new IllegalArgumentException("specify --role or --tag");
+            }
+            var config = new OperatorConfig(
+                    Objects.requireNonNullElse(role, OperatorRole.OPERATOR).text(),
+                    tags.isEmpty() ? null : new TreeSet<>(tags),
+                    owner,
+                    ttl,
+                    description);
+            if (outputFile != null) {
+                OutputFiles.requireCreatable(outputFile);
+            }
+            CreatedOperatorCredential created = create(client.api(), name, config, outputFile);
+            ObjectNode output = JsonNodeFactory.instance.objectNode();
+            output.put("id", created.id().text()).put("name", created.name()).put("role", created.role());
+            String instructions;
+            if (outputFile == null) {
+                output.set("file", Json.mapper().readTree(created.file()));
+                instructions = "Save this credential file for 'fabric context add'; it cannot be shown again:\n\n"
+                        + created.file();
+            } else {
+                output.put("out", outputFile.toString());
+                instructions =
+                        "Keep " + outputFile + " secret. To use it, run: fabric context add NAME --file " + outputFile;
+            }
+            String summary =
+                    "Created operator " + created.name() + " (" + created.id() + ") with role " + config.summary();
+            printer.print(output, () -> summary + ".\n" + instructions + "\n");
+        }
+    }
+
+    /**
+     * Creates an operator credential. Writes it to {@code outputFile} unless that is null. Revokes the operator if the
+     * write fails.
+     */
+    public static CreatedOperatorCredential create(
+            RestFabricClient client, String name, OperatorConfig config, @Nullable Path outputFile) throws IOException {
+        CreatedOperatorCredential created = client.createOperator(
+                        name,
+                        OperatorRole.parse(config.role()),
+                        config.tags(),
+                        config.owner(),
+                        DeclarativeClusterConfig.toSeconds(config.ttl()),
+                        config.description())
+                .value();
+        try {
+            if (outputFile != null) {
+                AtomicFiles.write(outputFile, created.file().getBytes(StandardCharsets.UTF_8));
+            }
+        } catch (IOException e) {
+            client.revokeOperator(created.id().text());
+            throw e;
+        }
+        return created;
+    }
+
+    @Command(
+            name = "list",
+            aliases = "ls",
+            description = "List operator credentials. The last use may be up to an hour out of date.",
+            footer = "  fabric operator list")
+    static final class ListCommand extends AbstractApiCommand {
+        @Override
+        protected void run() throws IOException {
+            printer.print(client.api().listOperators(), operators -> {
+                Instant now = Instant.now();
+                TextTable table = new TextTable(
+                        "ID", "NAME", "ROLE", "TAGS", "EXPIRES", "OWNER", "CREATOR", "LAST USED", "DESCRIPTION");
+                for (OperatorInfo operator : TableCellFormatter.sortedByName(operators, OperatorInfo::name)) {
+                    table.row(
+                            operator.id(),
+                            operator.name(),
+                            operator.role(),
+                            TableCellFormatter.join(DeclarativeClusterConfig.orEmpty(operator.tags())),
+                            TimeFormat.formatRelative(operator.expires(), now),
+                            text(operator.owner()),
+                            operator.provenance().creatorName(),
+                            TimeFormat.formatRelative(operator.provenance().lastUsed(), now),
+                            text(operator.provenance().description()));
+                }
+                return table
+                        + operators.stream()
+                                .map(OperatorInfo::problem)
+                                .filter(Objects::nonNull)
+                                .map(problem -> "Warning: " + problem + "\n")
+                                .collect(Collectors.joining());
+            });
+        }
+    }
+
+    @Command(
+            name = "revoke",
+            description = "Revoke an operator credential. Takes effect immediately on all managers."
+                    + " What the credential has created stays valid, and is listed.",
+            footer = "  fabric operator revoke alice")
+    static final class RevokeCommand extends AbstractApiCommand {
+        @Parameters(paramLabel = "NAME", description = "Name or ID of the operator credential to revoke.")
+        private String name = "";
+
+        @Mixin
+        private ConfirmationPrompt confirmation = new ConfirmationPrompt();
+
+        @Override
+        protected void run() throws IOException {
+            confirmation.require("Permanently revoke the credential of " + name + "?");
+            RestFabricClient api = client.api();
+            // Read first, because callers may revoke their own credential.
+            List<AccessItem> remaining = tryRead(
+                            "the list of what it has created",
+                            () -> api.listCreatedByOperator(name).value())
+                    .orElse(null);
+            String owner =
+                    tryRead("the list of credentials", () -> api.listOperators().value()).orElse(List.of()).stream()
+                            .filter(operator -> name.equals(operator.name())
+                                    || name.equals(operator.id().text()))
+                            .findFirst()
+                            .map(OperatorInfo::owner)
+                            .orElse(null);
+            api.revokeOperator(name);
+            printer.printValue(
+                    new RevokeResult(owner, remaining),
+                    () -> "Revoked operator " + name + ".\n"
+                            + (remaining == null || remaining.isEmpty()
+                                    ? ""
+                                    : "\nWhat it has created or admitted remains:\n"
+                                            + AccessItemTable.withCommands(remaining))
+                            + (owner == null
+                                    ? ""
+                                    : "\nTo end all access of its owner, run: fabric user remove " + owner + "\n"));
+        }
+
+        private record RevokeResult(
+                @Nullable String owner, @Nullable List<AccessItem> remaining) {}
+    }
+}

@@ -1,0 +1,666 @@
+package io.wgfabric.cli.nodes;
+
+import static io.wgfabric.cli.output.TableCellFormatter.bytes;
+import static io.wgfabric.cli.output.TableCellFormatter.text;
+
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.NodeOwner;
+import io.wgfabric.api.node.TagGrant;
+import io.wgfabric.cli.output.AnsiColor;
+import io.wgfabric.cli.output.TableCellFormatter;
+import io.wgfabric.cli.output.TextTable;
+import io.wgfabric.cli.output.TimeFormat;
+import io.wgfabric.cli.output.WatchOption;
+import io.wgfabric.cli.output.YamlCodec;
+import io.wgfabric.cli.support.AbstractApiCommand;
+import io.wgfabric.cli.support.LazySubcommands;
+import io.wgfabric.cli.support.NodeNameCompleter;
+import io.wgfabric.cli.support.RolloutOption;
+import io.wgfabric.manager.client.ManagerResponse;
+import io.wgfabric.manager.client.model.NodeInfo.DeviceState;
+import io.wgfabric.manager.client.model.NodeInfo.HeartbeatInfo;
+import io.wgfabric.manager.client.model.NodeInfo.RoutingInfo;
+import io.wgfabric.manager.client.model.NodeInfo;
+import io.wgfabric.manager.internal.client.RestFabricClient;
+import io.wgfabric.manager.internal.rest.messages.ApiResponses.NodeAccessResponse;
+import io.wgfabric.manager.internal.rest.messages.ApiResponses.RuleAccess;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.Stack;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.IParameterPreprocessor;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.JsonNodeFactory;
+
+/** Implements {@code fabric node}, which lists and manages the cluster's nodes. */
+@Command(
+        name = "node",
+        description = "List and manage the nodes of the cluster.",
+        footer = {
+            "  fabric node list",
+            "  fabric node quarantine web-1 --reason \"laptop lost\"",
+        })
+@LazySubcommands({
+    NodeCommand.ListCommand.class,
+    NodeCommand.ShowCommand.class,
+    NodeCommand.AccessCommand.class,
+    NodeCommand.ApproveCommand.class,
+    NodeCommand.QuarantineCommand.class,
+    NodeCommand.ReleaseCommand.class,
+    NodeCommand.RotateCommand.class,
+    NodeCommand.ReadmitCommand.class,
+    NodeCommand.RenameCommand.class,
+    NodeOwnerCommands.SetOwnerCommand.class,
+    NodeOwnerCommands.SetExpiryCommand.class,
+    NodeCommand.TagCommand.class,
+    NodeCommand.HubCommand.class,
+    NodeCommand.RoutesCommand.class,
+    NodeCommand.RemoveCommand.class
+})
+public final class NodeCommand {
+
+    @Command(
+            name = "list",
+            aliases = "ls",
+            description = "List all nodes, or those that match all given filters.",
+            footer = {
+                "  fabric node list",
+                "  fabric node list --watch",
+                "  fabric node list -o wide",
+                "  fabric node list --owner alice --status expired"
+            })
+    static final class ListCommand extends AbstractApiCommand {
+        @Mixin
+        private WatchOption watchOption = new WatchOption();
+
+        @Option(names = "--all", description = "Include nodes removed in the last 30 days.")
+        private boolean all;
+
+        @Option(
+                names = {"-q", "--quiet"},
+                description = "Print only node names, one per line.")
+        private boolean quiet;
+
+        @Option(names = "--owner", paramLabel = "USER", description = "Only nodes of the user with this name or ID.")
+        private @Nullable String owner;
+
+        @Option(names = "--tag", paramLabel = "TAG", description = "Only nodes that have this tag. Repeatable.")
+        private List<String> tags = List.of();
+
+        @Option(
+                names = "--status",
+                paramLabel = "STATUS",
+                split = ",",
+                description = "Only nodes with one of these comma-separated statuses: online, suspect, offline,"
+                        + " pending, quarantined, expired or removed.")
+        private List<NodeInfo.Status> statuses = List.of();
+
+        @Option(
+                names = "--os",
+                paramLabel = "TEXT",
+                description = "Only nodes whose operating system contains this text, ignoring case, e.g. ubuntu.")
+        private String os = "";
+
+        @Override
+        protected void run() throws IOException {
+            watchOption.show(
+                    printer,
+                    () -> client.api().findNodes(all || statuses.contains(NodeInfo.Status.REMOVED), this::matches),
+                    nodes -> quiet ? names(nodes) : table(nodes, printer.isWide()));
+        }
+
+        private boolean matches(NodeInfo node) {
+            NodeOwner actual = node.enrollment().owner();
+            return (owner == null
+                            || (actual != null
+                                    && List.of(actual.name(), actual.id()).contains(owner)))
+                    && node.enrollment().tags().containsAll(tags)
+                    && (statuses.isEmpty()
+                            || statuses.stream()
+                                    .map(NodeInfo.Status::text)
+                                    .anyMatch(node.lifecycle().status()::equals))
+                    && operatingSystem(node).toLowerCase(Locale.ROOT).contains(os.toLowerCase(Locale.ROOT));
+        }
+
+        private static String names(List<NodeInfo> nodes) {
+            return TableCellFormatter.sortedByName(nodes, NodeInfo::name).stream()
+                    .map(node -> node.name() + "\n")
+                    .collect(Collectors.joining());
+        }
+    }
+
+    /** Base class of the subcommands that act on one node. */
+    abstract static class SingleNodeCommand extends AbstractApiCommand {
+        @Parameters(
+                paramLabel = "NODE",
+                completionCandidates = NodeNameCompleter.class,
+                description = "Node name or ID.")
+        String node = "";
+    }
+
+    @Command(
+            name = "show",
+            description = "Show the details of a node, including its owner, expiry and temporary tags.",
+            footer = {"  fabric node show web-1", "  fabric node show web-1 -o json"})
+    static final class ShowCommand extends SingleNodeCommand {
+
+        @Override
+        protected void run() throws IOException {
+            JsonNode row = client.api().getNodeIncludingRemoved(node).json();
+            printer.print(row, () -> YamlCodec.format(row));
+        }
+    }
+
+    @Command(
+            name = "access",
+            description = "Show who can reach a node and what it can reach, according to the access policy.",
+            footer = "  fabric node access db-1")
+    static final class AccessCommand extends SingleNodeCommand {
+        @Override
+        protected void run() throws IOException {
+            RestFabricClient api = client.api();
+            String status = api.getNode(node).value().lifecycle().status();
+            printer.print(
+                    api.getNodeAccess(node),
+                    access -> Set.of("pending", "quarantined", "expired").contains(status)
+                            ? "Node " + node + " is " + status + ", so it has no access and cannot be reached.\n"
+                            : format(access));
+        }
+
+        private String format(NodeAccessResponse access) {
+            if (!access.hasPolicy()) {
+                return "No access policy is set, so all traffic to and from node " + node + " is allowed.\n";
+            }
+            return section("Who can reach " + node, "FROM", access.inbound()) + "\n"
+                    + section("What " + node + " can reach", "TO", access.outbound());
+        }
+
+        private static String section(String title, String side, List<RuleAccess> rules) {
+            TextTable table = new TextTable("RULE", side, "PORTS", "NODES");
+            for (RuleAccess rule : rules) {
+                int unlisted = rule.nodeCount() - rule.nodes().size();
+                table.row(
+                        rule.rule() + (rule.name() == null ? "" : " (" + rule.name() + ")"),
+                        TableCellFormatter.join(rule.selectors()),
+                        rule.ports() == null ? "all" : TableCellFormatter.join(rule.ports()),
+                        TableCellFormatter.join(rule.nodes()) + (unlisted > 0 ? " and " + unlisted + " more" : ""));
+            }
+            return title + ":\n" + (rules.isEmpty() ? "No rule allows such a connection.\n" : table);
+        }
+    }
+
+    @Command(
+            name = "approve",
+            description = "Admit pending nodes, or approve the names that nodes chose for themselves so that"
+                    + " policies, reservations, DNS records and 'fabric apply' can refer to them.",
+            footer = "  fabric node approve web-1")
+    static final class ApproveCommand extends NodeBatchCommand {
+        @Override
+        protected void run() throws IOException {
+            changeEach(
+                    client.api()::approveNode,
+                    (node, response) -> "Approved node " + response.value().name() + ".");
+        }
+    }
+
+    @Command(
+            name = "quarantine",
+            description = "Isolate nodes by removing their keys from every other node's WireGuard configuration.",
+            footer = {
+                "  fabric node quarantine web-1 --reason \"laptop lost\"",
+                "  fabric node quarantine web-1 web-2 --reason \"suspicious traffic\" --for 2h",
+            })
+    static final class QuarantineCommand extends NodeBatchCommand {
+
+        @Option(
+                names = "--reason",
+                required = true,
+                paramLabel = "TEXT",
+                description = "Reason for the quarantine, shown to other operators.")
+        private String reason = "";
+
+        @Option(
+                names = "--for",
+                paramLabel = "DURATION",
+                converter = TimeFormat.DurationConverter.class,
+                description = "Quarantine duration, e.g. 15m or 7d. Default: until 'fabric node release'.")
+        private @Nullable Duration duration;
+
+        @Mixin
+        private RolloutOption rollout = new RolloutOption();
+
+        @Override
+        protected void run() throws IOException {
+            RestFabricClient api = client.api();
+            List<String> quarantined =
+                    changeEach(node -> api.quarantineNode(node, reason, duration), (node, response) -> {
+                        NodeInfo row = response.value();
+                        String until = duration == null
+                                ? ""
+                                : " until " + row.lifecycle().statusUntil();
+                        return "Quarantined node " + row.name() + until + ": " + reason;
+                    });
+            if (!quarantined.isEmpty()) {
+                rollout.report(api, printer);
+            }
+        }
+    }
+
+    @Command(name = "release", description = "Release nodes from quarantine.", footer = "  fabric node release web-1")
+    static final class ReleaseCommand extends NodeBatchCommand {
+
+        @Override
+        protected void run() throws IOException {
+            changeEach(
+                    client.api()::releaseNode,
+                    (node, response) -> "Released node " + response.value().name() + " from quarantine.");
+        }
+    }
+
+    @Command(
+            name = "rotate",
+            description = "Rotate a node's WireGuard keys without packet loss.",
+            footer = "  fabric node rotate web-1")
+    static final class RotateCommand extends SingleNodeCommand {
+
+        @Override
+        protected void run() throws IOException {
+            printer.print(
+                    client.api().rotateNodeKeys(node),
+                    row -> "Started key rotation for node " + row.name() + "; run 'fabric node show " + row.name()
+                            + "' to see its progress.\n");
+        }
+    }
+
+    @Command(
+            name = "readmit",
+            description = "Let a node reconnect after its certificate has been expired for over 30 days.",
+            footer = {"  fabric node readmit web-1", "  fabric node readmit --all    after a long manager outage"})
+    static final class ReadmitCommand extends AbstractApiCommand {
+        @Parameters(
+                paramLabel = "NODE",
+                completionCandidates = NodeNameCompleter.class,
+                arity = "0..*",
+                description = "Node names or IDs.")
+        private List<String> nodes = List.of();
+
+        @Option(names = "--all", description = "Readmit all peers that are currently offline.")
+        private boolean all;
+
+        @Override
+        protected void run() throws IOException {
+            if (all != nodes.isEmpty()) {
+                throw new IllegalArgumentException("specify either node names or --all");
+            }
+            RestFabricClient api = client.api();
+            ArrayNode json = JsonNodeFactory.instance.arrayNode();
+            List<NodeInfo> renewed = new ArrayList<>();
+            for (String node : all ? offlinePeerIds(api) : nodes) {
+                ManagerResponse<NodeInfo> response = api.renewNode(node);
+                json.add(response.json());
+                renewed.add(response.value());
+            }
+            printer.print(json, () -> format(renewed));
+        }
+
+        private static List<String> offlinePeerIds(RestFabricClient api) {
+            return api.listNodes().value().stream()
+                    .filter(node -> node.role().equals("peer")
+                            && node.lifecycle().status().equals("offline"))
+                    .map(node -> node.id().text())
+                    .toList();
+        }
+
+        private static String format(List<NodeInfo> renewed) {
+            return renewed.isEmpty()
+                    ? "No peers are offline.\n"
+                    : renewed.stream()
+                            .map(row -> "Readmitted node " + row.name() + "; it reconnects when its agent runs.\n")
+                            .collect(Collectors.joining());
+        }
+    }
+
+    @Command(
+            name = "rename",
+            description = "Rename a node. It keeps its addresses and reservations.",
+            footer = "  fabric node rename web-1 web-old")
+    static final class RenameCommand extends AbstractApiCommand {
+        @Parameters(index = "0", paramLabel = "NODE", description = "Node name or ID.")
+        private String node = "";
+
+        @Parameters(index = "1", paramLabel = "NEW_NAME", description = "New node name.")
+        private String name = "";
+
+        @Override
+        protected void run() throws IOException {
+            NodeName newName = new NodeName(name);
+            printer.print(
+                    client.api().renameNode(node, newName), row -> "Renamed node " + node + " to " + newName + ".\n");
+        }
+    }
+
+    /** Rewrites {@code -TAG} arguments, which picocli would otherwise parse as options. */
+    static final class TagRemovalPreprocessor implements IParameterPreprocessor {
+        /**
+         * The placeholder for the dash in a {@code -TAG} argument. It keeps the argument from being parsed as an
+         * option. Tags cannot contain a space.
+         */
+        static final String MARKER = " ";
+
+        private static final Pattern REMOVAL = Pattern.compile("-[^-].*");
+        private static final Set<String> OPTIONS = Set.of("-o", "-h", "-V");
+
+        @Override
+        @SuppressWarnings("JdkObsolete") // picocli's API uses Stack
+        public boolean preprocess(
+                Stack<String> arguments, CommandSpec command, ArgSpec argument, Map<String, Object> info) {
+            arguments.replaceAll(
+                    arg -> REMOVAL.matcher(arg).matches() && !OPTIONS.contains(arg) ? MARKER + arg.substring(1) : arg);
+            return false;
+        }
+    }
+
+    @Command(
+            name = "tag",
+            description = "Show or change a node's tags, which access policies use to select nodes.",
+            preprocessor = TagRemovalPreprocessor.class,
+            footer = {
+                "  fabric node tag web-1",
+                "  fabric node tag web-1 +web -test",
+                "  fabric node tag laptop-1 +db-admin --for 2h --reason \"incident 4711\""
+            })
+    static final class TagCommand extends AbstractApiCommand {
+        @Parameters(index = "0", paramLabel = "NODE", description = "Node name or ID.")
+        private String node = "";
+
+        @Parameters(
+                index = "1..*",
+                arity = "0..*",
+                paramLabel = "+TAG|-TAG",
+                description = "Tag to add (+web) or remove (-web). Default: show the current tags.")
+        private List<String> changes = List.of();
+
+        @Option(
+                names = "--for",
+                paramLabel = "DURATION",
+                converter = TimeFormat.DurationConverter.class,
+                description = "Remove the added tags after this duration, e.g. 2h, which also cuts the"
+                        + " connections that they allowed. Default: never.")
+        private @Nullable Duration duration;
+
+        @Option(
+                names = "--reason",
+                paramLabel = "TEXT",
+                description = "With --for: why the access is needed, for the audit log.")
+        private @Nullable String reason;
+
+        @Override
+        protected void run() throws IOException {
+            if (duration == null && reason != null) {
+                throw new IllegalArgumentException("--reason requires --for");
+            }
+            if (duration != null
+                    && (changes.isEmpty() || !changes.stream().allMatch(change -> change.startsWith("+")))) {
+                throw new IllegalArgumentException("--for requires +TAG, and cannot be combined with -TAG");
+            }
+            RestFabricClient api = client.api();
+            ManagerResponse<NodeInfo> response = api.getNode(node);
+            if (duration != null) {
+                for (String change : changes) {
+                    response = api.grantTag(
+                            node, change.substring(1), duration, Objects.toString(reason, "no reason given"));
+                }
+            } else if (!changes.isEmpty()) {
+                SortedSet<String> tags =
+                        new TreeSet<>(response.value().enrollment().tags());
+                for (String change : changes) {
+                    String tag = change.replaceFirst("^[+" + TagRemovalPreprocessor.MARKER + "]", "");
+                    if (change.startsWith("+") && !tag.isEmpty()) {
+                        tags.add(tag);
+                    } else if (!change.startsWith(TagRemovalPreprocessor.MARKER) || !tags.remove(tag)) {
+                        throw new IllegalArgumentException("invalid tag change '" + tag
+                                + "': use +TAG to add a tag to node " + node + ", or -TAG to remove an existing one");
+                    }
+                }
+                response = api.setTags(node, tags, response.value().etag());
+            }
+            printer.print(response, TagCommand::format);
+        }
+
+        private static String format(NodeInfo node) {
+            StringBuilder text = new StringBuilder("Tags of node " + node.name() + ": "
+                    + TableCellFormatter.join(node.enrollment().tags()) + "\n");
+            for (TagGrant grant : tagGrants(node)) {
+                text.append(
+                        "Tag " + grant.tag() + " expires at " + grant.expires().truncatedTo(ChronoUnit.SECONDS)
+                                + "; granted by " + grant.provenance().creatorName() + ": "
+                                + grant.provenance().description() + "\n");
+            }
+            return text.toString();
+        }
+    }
+
+    @Command(
+            name = "hub",
+            description = "Make a node a hub, which forwards traffic between nodes that"
+                    + " have no tunnel to each other. Managers are hubs by default.",
+            footer = {"  fabric node hub gw-1", "  fabric node hub m3 --off"})
+    static final class HubCommand extends SingleNodeCommand {
+
+        @Option(names = "--off", description = "Stop using the node as a hub that forwards other nodes' traffic.")
+        private boolean off;
+
+        @Override
+        protected void run() throws IOException {
+            printer.print(
+                    client.api().setHub(node, !off),
+                    row -> "Node " + row.name() + (off ? " is not a hub.\n" : " is a hub.\n"));
+        }
+    }
+
+    @Command(
+            name = "routes",
+            description = "Show or approve the subnet routes that a node advertises.",
+            footer = {
+                "  fabric node routes gw-1",
+                "  fabric node routes gw-1 --approve 192.168.7.0/24",
+                "  fabric node routes gw-1 --approve none",
+            })
+    static final class RoutesCommand extends SingleNodeCommand {
+
+        @Option(
+                names = "--approve",
+                paramLabel = "CIDR",
+                split = ",",
+                description = "Comma-separated routes to approve, or 'none'. Replaces the current approvals.")
+        private @Nullable List<String> approved;
+
+        @Option(
+                names = "--standby",
+                description = "Make the node a failover router for subnets that another node already routes.")
+        private boolean sameSite;
+
+        @Override
+        protected void run() throws IOException {
+            List<Prefix> routes = approved == null
+                    ? null
+                    : noneToEmpty(approved).stream().map(Prefix::parse).toList();
+            RestFabricClient api = client.api();
+            List<Prefix> pools = api.getStatus().value().pools();
+            printer.print(
+                    routes == null ? api.getNode(node) : api.approveRoutes(node, routes, sameSite),
+                    row -> formatRoutes(row.routing(), pools));
+        }
+
+        /** Shows advertised address pools as one {@code hub} row, because they are an offer to be a hub. */
+        private static String formatRoutes(RoutingInfo routing, List<Prefix> pools) {
+            List<Prefix> approvedRoutes = Objects.requireNonNullElse(routing.routes(), List.of());
+            List<Prefix> standby = Objects.requireNonNullElse(routing.standbyRoutes(), List.of());
+            TextTable table = new TextTable("SUBNET", "APPROVED");
+            List<Prefix> subnets = new ArrayList<>(Objects.requireNonNullElse(routing.advertisedRoutes(), List.of()));
+            if (subnets.removeAll(pools)) {
+                table.row("hub", routing.hub() ? "yes" : "no");
+            }
+            for (Prefix subnet : subnets) {
+                table.row(
+                        subnet,
+                        standby.contains(subnet) ? "yes (standby)" : approvedRoutes.contains(subnet) ? "yes" : "no");
+            }
+            return table.toString();
+        }
+    }
+
+    public static List<String> noneToEmpty(List<String> values) {
+        return values.equals(List.of("none")) ? List.of() : values;
+    }
+
+    @Command(
+            name = "remove",
+            aliases = "rm",
+            description = "Permanently remove nodes from the cluster and revoke the join tokens that they used.",
+            footer = {
+                "  fabric node remove web-1",
+                "  fabric node remove web-1 --reason \"disk failure\" --yes",
+                "  fabric node remove web-1 web-2 --keep-token"
+            })
+    static final class RemoveCommand extends NodeRemovalCommand {
+        @Mixin
+        private RolloutOption rollout = new RolloutOption();
+
+        @Override
+        protected void run() throws IOException {
+            RestFabricClient api = client.api();
+            if (remove(api, false)) {
+                rollout.report(api, printer);
+            }
+        }
+    }
+
+    private static final List<String> WIDE_COLUMNS = List.of(
+            "SINCE",
+            "REASON",
+            "VERSION",
+            "LEVEL",
+            "BACKEND",
+            "PEERS",
+            "SOURCE IP",
+            "APPLIED",
+            "TAGS",
+            "JOINED",
+            "EXPIRES",
+            "RECEIVED/SENT");
+
+    public static String table(List<NodeInfo> nodes, boolean wide) {
+        Instant now = Instant.now();
+        List<String> header = new ArrayList<>(
+                List.of("ID", "NAME", "ROLE", "STATUS", "ADDRESSES", "LAST SEEN", "ROTATION", "OWNER", "OS"));
+        if (wide) {
+            header.addAll(WIDE_COLUMNS);
+        }
+        TextTable table = TextTable.of(header);
+        for (NodeInfo node : TableCellFormatter.sortedByName(nodes, NodeInfo::name)) {
+            List<Object> row = new ArrayList<>(List.of(
+                    node.id(),
+                    node.name(),
+                    TableCellFormatter.role(node.role()),
+                    statusCell(node),
+                    TableCellFormatter.join(node.addresses()),
+                    TimeFormat.formatRelative(node.lastSeen(), now),
+                    text(node.rotation()),
+                    ownerName(node),
+                    text(operatingSystem(node))));
+            if (wide) {
+                Optional<HeartbeatInfo> heartbeat = Optional.ofNullable(node.heartbeat());
+                row.addAll(List.of(
+                        TimeFormat.formatRelative(node.lifecycle().statusSince(), now),
+                        text(node.lifecycle().cause()),
+                        text(heartbeat.map(HeartbeatInfo::version).orElse(null)),
+                        text(heartbeat.map(HeartbeatInfo::maxFeatureLevel).orElse(null)),
+                        text(heartbeat.map(HeartbeatInfo::backend).orElse(null)),
+                        text(heartbeat.map(HeartbeatInfo::peers).orElse(null)),
+                        text(heartbeat.map(HeartbeatInfo::remoteAddress).orElse(null)),
+                        text(heartbeat.map(HeartbeatInfo::applied).orElse(null)),
+                        TableCellFormatter.join(node.enrollment().tags()),
+                        TimeFormat.formatRelative(node.enrollment().joined(), now),
+                        TimeFormat.formatRelative(expiry(node), now),
+                        formatTraffic(node)));
+            }
+            table.row(row);
+        }
+        return table.toString();
+    }
+
+    public static String ownerName(NodeInfo node) {
+        NodeOwner owner = node.enrollment().owner();
+        return text(owner == null ? null : owner.name());
+    }
+
+    private static String operatingSystem(NodeInfo node) {
+        return Optional.ofNullable(node.heartbeat()).map(HeartbeatInfo::os).orElse("");
+    }
+
+    /** Returns when the owner's sign-in or the device's lifetime ends, whichever is first, or null for never. */
+    public static @Nullable Instant expiry(NodeInfo node) {
+        return Stream.of(
+                        Optional.ofNullable(node.enrollment().owner()).map(NodeOwner::expires),
+                        Optional.ofNullable(node.device()).map(DeviceState::expires))
+                .flatMap(Optional::stream)
+                .min(Comparator.naturalOrder())
+                .orElse(null);
+    }
+
+    public static List<TagGrant> tagGrants(NodeInfo node) {
+        return Objects.requireNonNullElse(node.enrollment().tagGrants(), List.of());
+    }
+
+    public static String formatTraffic(NodeInfo node) {
+        DeviceState device = node.device();
+        if (device != null) {
+            return bytes(device.receivedBytes()) + "/" + bytes(device.sentBytes());
+        }
+        return Optional.ofNullable(node.heartbeat())
+                .map(HeartbeatInfo::traffic)
+                .map(traffic -> bytes(traffic.receivedBytes()) + "/" + bytes(traffic.sentBytes()))
+                .orElse("-");
+    }
+
+    private static Object statusCell(NodeInfo node) {
+        String status = node.lifecycle().status();
+        HeartbeatInfo heartbeat = node.heartbeat();
+        return status.equals("online") && heartbeat != null && heartbeat.reconcileError() != null
+                ? AnsiColor.YELLOW.of("online,degraded")
+                : colorStatus(status);
+    }
+
+    public static Object colorStatus(String status) {
+        return switch (status) {
+            case "online" -> AnsiColor.GREEN.of(status);
+            case "suspect", "pending" -> AnsiColor.YELLOW.of(status);
+            case "offline", "quarantined", "expired" -> AnsiColor.RED.of(status);
+            default -> status;
+        };
+    }
+}

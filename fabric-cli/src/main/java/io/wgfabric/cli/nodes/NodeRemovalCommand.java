@@ -1,0 +1,107 @@
+package io.wgfabric.cli.nodes;
+
+import static io.wgfabric.cli.output.CountFormat.pluralize;
+
+import io.wgfabric.api.TokenInfo;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.cli.output.ConfirmationPrompt;
+import io.wgfabric.cli.output.OutageFormatter;
+import io.wgfabric.manager.client.FabricClientException;
+import io.wgfabric.manager.client.model.NodeInfo;
+import io.wgfabric.manager.internal.client.RestFabricClient;
+import io.wgfabric.manager.internal.nodes.Outage;
+import java.io.IOException;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Base class of the commands that remove nodes. It says what is lost with them, and what happens to their tokens. */
+public abstract class NodeRemovalCommand extends NodeBatchCommand {
+    @Option(names = "--reason", paramLabel = "TEXT", description = "Reason for the removal, shown to other operators.")
+    private @Nullable String reason;
+
+    @Option(
+            names = "--keep-token",
+            description = "Do not revoke the join token, so a host that still has it can rejoin."
+                    + " The enrollment link of a device is always kept.")
+    private boolean keepToken;
+
+    @Mixin
+    private ConfirmationPrompt confirmation = new ConfirmationPrompt();
+
+    /** Looks up all nodes, asks for confirmation, and removes them. Returns whether any was removed. */
+    protected boolean remove(RestFabricClient api, boolean devicesOnly) throws IOException {
+        Map<String, NodeInfo> found = new HashMap<>();
+        nodes.forEach(node -> found.put(node, find(api, node, devicesOnly)));
+        Function<String, NodeInfo> infoOf = node -> Objects.requireNonNull(found.get(node));
+        List<TokenInfo> tokens = tryRead(
+                        "the list of join tokens", () -> api.listTokens().value())
+                .orElse(List.of());
+        List<String> ids = found.values().stream().map(node -> node.id().text()).toList();
+        List<Outage> outages =
+                tryRead("the effect of the removal", () -> api.listOutages(ids)).orElse(List.of());
+        OutageFormatter.lines("Warning: after this removal,", outages).forEach(printer::progress);
+        confirmation.require(describeTokens(tokens, found.values(), "will be revoked") + "Permanently remove "
+                + (devicesOnly ? "device" : "node") + (found.size() == 1 ? " " : "s ") + String.join(", ", nodes)
+                + "?");
+        List<String> removed = changeEach(
+                node -> api.removeNode(infoOf.apply(node).id().text(), reason, keepToken),
+                (node, response) -> infoOf.apply(node).device() == null
+                        ? "Removed node " + node + "."
+                        : "Removed device " + node + "; its configuration no longer works.");
+        describeTokens(tokens, removed.stream().map(infoOf).toList(), "was revoked")
+                .lines()
+                .forEach(printer::note);
+        return !removed.isEmpty();
+    }
+
+    private NodeInfo find(RestFabricClient api, String node, boolean devicesOnly) {
+        NodeInfo info;
+        try {
+            info = api.getNode(node).value();
+        } catch (FabricClientException e) {
+            if (nodes.size() > 1) {
+                printer.progress("Cannot look up node " + node + "; nothing was removed.");
+            }
+            throw e;
+        }
+        if (devicesOnly && info.device() == null) {
+            throw new IllegalArgumentException(
+                    node + " is a peer or manager, not an agentless device; use 'fabric node remove'");
+        }
+        return info;
+    }
+
+    /** Describes each token that admitted one of the nodes and can admit more. */
+    private String describeTokens(List<TokenInfo> tokens, Collection<NodeInfo> removed, String revocation) {
+        Set<NodeId> ids = removed.stream().map(NodeInfo::id).collect(Collectors.toSet());
+        StringBuilder text = new StringBuilder();
+        for (TokenInfo token : tokens) {
+            long others =
+                    token.nodes().stream().filter(node -> !ids.contains(node)).count();
+            if (others == token.nodes().size() || !token.state().equals(TokenInfo.State.VALID.text())) {
+                continue;
+            }
+            boolean isLink = token.role().equals(NodeRole.DEVICE.text());
+            text.append(isLink ? "Enrollment link " : "Join token ").append(token.id());
+            text.append(
+                    isLink || keepToken
+                            ? " stays valid. To revoke it, run: fabric token revoke " + token.id() + "\n"
+                            : " " + revocation + ".\n");
+            if (others > 0) {
+                text.append(pluralize(others, isLink ? "other device" : "other node"))
+                        .append(" joined with it and will stay in the cluster.\n");
+            }
+        }
+        return text.toString();
+    }
+}

@@ -1,0 +1,320 @@
+package io.wgfabric.cli.policy;
+
+import static io.wgfabric.cli.output.CountFormat.pluralize;
+
+import io.wgfabric.api.policy.FlowResult;
+import io.wgfabric.cli.flows.FlowFormatter;
+import io.wgfabric.cli.output.TextTable;
+import io.wgfabric.cli.output.TimeFormat;
+import io.wgfabric.cli.output.YamlCodec;
+import io.wgfabric.cli.support.AbstractApiCommand;
+import io.wgfabric.cli.support.InputFileOption;
+import io.wgfabric.cli.support.LazySubcommands;
+import io.wgfabric.cli.support.RolloutOption;
+import io.wgfabric.manager.client.FabricClientException;
+import io.wgfabric.manager.client.ManagerResponse;
+import io.wgfabric.manager.client.model.PolicyImpact;
+import io.wgfabric.manager.client.model.PolicyResponse;
+import io.wgfabric.manager.client.model.PolicyVersionInfo;
+import io.wgfabric.manager.client.model.UnfilteredNode;
+import io.wgfabric.manager.internal.client.RestFabricClient;
+import io.wgfabric.manager.internal.policy.PolicyFile;
+import io.wgfabric.manager.internal.policy.PolicyPreviewRequest;
+import io.wgfabric.manager.internal.rest.routing.StrictYamlParser;
+import io.wgfabric.manager.internal.rest.routing.YamlDocument;
+import io.wgfabric.protocol.internal.client.ControlPlaneClient.YamlBody;
+import io.wgfabric.protocol.internal.codec.Json;
+import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/** Implements {@code fabric policy}, which manages the access policy (ACL). */
+@Command(
+        name = "policy",
+        description = "Manage the access policy (ACL). Without a policy, all traffic between nodes is allowed.",
+        footer = {
+            "  fabric policy set -f policy.yaml",
+            "  fabric policy explain web-1 db-1 tcp/5432",
+        })
+@LazySubcommands({
+    AccessPolicyCommand.SetCommand.class,
+    AccessPolicyCommand.ShowCommand.class,
+    AccessPolicyCommand.TestCommand.class,
+    AccessPolicyCommand.ExplainCommand.class,
+    AccessPolicyCommand.HistoryCommand.class,
+    AccessPolicyCommand.RevertCommand.class
+})
+public final class AccessPolicyCommand {
+
+    private static final String FILE_FORMAT = "The file is YAML or JSON. See docs/reference/policy.md.";
+
+    /** The comment with which {@code policy show} starts its output. */
+    private static final Pattern VERSION_COMMENT =
+            Pattern.compile("^# version ([0-9]{1,9}), set by ", Pattern.MULTILINE);
+
+    /** A command that replaces the access policy, or checks whether it could. */
+    abstract static class ReplaceCommand extends AbstractApiCommand {
+        @Option(
+                names = "--merge-tenants",
+                description = "Confirm a change that connects tenants or removes the rules of a tenant.")
+        boolean mergeTenants;
+    }
+
+    /** A command that reads the new policy from a file. */
+    abstract static class FileCommand extends ReplaceCommand {
+        @Mixin
+        private InputFileOption input = new InputFileOption();
+
+        @Option(
+                names = "--force",
+                description = "Accept a file from 'fabric policy show' although the policy has changed since then.")
+        private boolean force;
+
+        YamlDocument read() throws IOException {
+            return StrictYamlParser.parse(
+                    input.file().read(PolicyFile.MAX_BYTES), input.file().toString(), "rules");
+        }
+
+        ManagerResponse<PolicyImpact> send(YamlDocument document, boolean dryRun) throws IOException {
+            var unused = PolicyFile.read(document); // An invalid file is a usage error.
+            Matcher comment = VERSION_COMMENT.matcher(document.text());
+            String version = !force && comment.find() ? comment.group(1) : null;
+            var body = new YamlBody(document.text());
+            try {
+                return dryRun
+                        ? client.api().testRawPolicy(body, mergeTenants, version)
+                        : client.api().setRawPolicy(body, mergeTenants, version);
+            } catch (FabricClientException e) {
+                if (e.status() == HttpURLConnection.HTTP_PRECON_FAILED) {
+                    throw new IOException(
+                            input.file() + " is based on version " + version + " of the policy, which is no longer"
+                                    + " the active one; edit the output of 'fabric policy show' again, or delete"
+                                    + " the file's '# version' line to apply it regardless",
+                            e);
+                }
+                throw e;
+            }
+        }
+
+        /** Prints the results of the policy's tests and its effect on the recorded flows. */
+        void preview() throws IOException {
+            YamlDocument document = read();
+            ManagerResponse<PolicyImpact> impact = send(document, true);
+            if (!impact.value().failures().isEmpty()) {
+                printer.print(impact, effect -> String.join("\n", effect.failures()) + "\n");
+                exitStatus = 1;
+                return;
+            }
+            ManagerResponse<FlowResult> denied = deniedFlows(client.api(), PolicyFile.read(document), Map.of());
+            printer.print(
+                    ((ObjectNode) impact.json()).deepCopy().set("deniedFlows", denied.json()),
+                    () -> "The policy is valid: " + formatSummary(impact.value())
+                            + FlowFormatter.preview(denied.value()));
+        }
+    }
+
+    @Command(
+            name = "set",
+            description = {
+                "Apply an access policy if its tests pass. Traffic that no rule allows is denied.",
+                FILE_FORMAT
+            },
+            footer = {"  fabric policy set -f policy.yaml --dry-run", "  fabric policy set -f policy.yaml"})
+    static final class SetCommand extends FileCommand {
+        @Mixin
+        private RolloutOption rollout = new RolloutOption();
+
+        @Option(
+                names = "--dry-run",
+                description = "Run all checks, and list the recorded flows that it would deny. Changes nothing.")
+        private boolean dryRun;
+
+        @Override
+        protected void run() throws IOException {
+            if (dryRun) {
+                preview();
+                return;
+            }
+            printer.print(send(read(), false), effect -> "Applied the policy: " + formatSummary(effect));
+            rollout.report(client.api(), printer);
+        }
+    }
+
+    private static String formatSummary(PolicyImpact effect) {
+        int tests = effect.tests();
+        return pluralize(effect.rules(), "rule") + (tests == 0 ? "" : ", " + pluralize(tests, "test") + " passed")
+                + ".\n" + formatImpact(effect) + formatWarnings(effect);
+    }
+
+    private static String formatWarnings(PolicyImpact effect) {
+        return effect.unmatchedSelectors().stream()
+                .map(selector -> "Warning: no node matches " + selector + ".\n")
+                .collect(Collectors.joining());
+    }
+
+    private static String formatImpact(PolicyImpact effect) {
+        return effect.pairs() == null
+                ? ""
+                : "This restricts traffic for " + effect.pairsLosingAccess() + " of " + effect.pairs()
+                        + " node pairs and allows new traffic for " + effect.pairsGainingAccess() + ".\n";
+    }
+
+    @Command(
+            name = "test",
+            description = {
+                "Run a policy's tests and show its impact. Same as 'fabric policy set --dry-run'.",
+                FILE_FORMAT
+            },
+            footer = "  fabric policy test -f policy.yaml")
+    static final class TestCommand extends FileCommand {
+        @Override
+        protected void run() throws IOException {
+            preview();
+        }
+    }
+
+    /** Returns the recorded flows that a policy, or else the active one, would deny if nodes had the given tags. */
+    public static ManagerResponse<FlowResult> deniedFlows(
+            RestFabricClient api, @Nullable PolicyFile file, Map<String, Set<String>> tags) {
+        var request =
+                new PolicyPreviewRequest(file == null ? null : Json.mapper().writeValueAsString(file.policy()), tags);
+        return api.call("POST", PolicyPreviewRequest.PATH, request, FlowResult.class);
+    }
+
+    @Command(
+            name = "show",
+            description = "Show the active access policy in the format of 'fabric policy"
+                    + " set', and any nodes that do not enforce it.",
+            footer = "  fabric policy show > policy.yaml")
+    static final class ShowCommand extends AbstractApiCommand {
+        @Override
+        protected void run() throws IOException {
+            ManagerResponse<PolicyResponse> response = client.api().getPolicy();
+            printer.print(response, active -> format(active, response.json().path("policy")));
+        }
+
+        private static String format(PolicyResponse active, JsonNode policy) {
+            if (active.policy() == null) {
+                return "# No policy is set: all traffic between nodes is allowed.\n";
+            }
+            StringBuilder text = new StringBuilder(512);
+            text.append("# version " + active.version() + ", set by " + active.by() + " at " + active.since() + '\n');
+            for (UnfilteredNode node : active.unfiltered()) {
+                // A node chooses the reason, so a line break must not end the comment.
+                String reason = node.reason().replaceAll("\\p{Cc}", " ");
+                text.append("# " + node.name() + " does not enforce the policy: " + reason + '\n');
+            }
+            return text.append(active.text() == null ? YamlCodec.format(policy) : active.text())
+                    .toString();
+        }
+    }
+
+    @Command(
+            name = "explain",
+            description = "Show whether a connection is allowed, and by which rule.",
+            footer = {"  fabric policy explain web-1 db-1 tcp/5432", "  fabric policy explain web-1 192.168.7.9 icmp"})
+    static final class ExplainCommand extends AbstractApiCommand {
+        @Parameters(index = "0", paramLabel = "FROM", description = "Source: a node name, ID or address.")
+        private String from = "";
+
+        @Parameters(
+                index = "1",
+                paramLabel = "TO",
+                description = "Destination: a node name, ID or address, an address"
+                        + " or prefix in a routed subnet, or 'internet'.")
+        private String to = "";
+
+        @Parameters(
+                index = "2",
+                paramLabel = "PROTO/PORT",
+                description = "Protocol and port, e.g. tcp/5432, udp/53 or icmp.")
+        private String port = "";
+
+        @Override
+        protected void run() throws IOException {
+            printer.print(
+                    client.api().explainPolicy(from, to, port),
+                    verdict -> (verdict.allowed() ? "allowed: " : "denied: ") + verdict.reason() + '\n');
+        }
+    }
+
+    @Command(
+            name = "history",
+            description = "List recent versions of the access policy. The last one is active.",
+            footer = "  fabric policy history")
+    static final class HistoryCommand extends AbstractApiCommand {
+        @Override
+        protected void run() throws IOException {
+            printer.print(client.api().listPolicyVersions(), versions -> {
+                Instant now = Instant.now();
+                TextTable table = new TextTable("VERSION", "CREATED", "AUTHOR", "RULES");
+                versions.forEach(version -> table.row(
+                        version.version(),
+                        TimeFormat.formatRelative(version.since(), now),
+                        version.by(),
+                        Objects.toString(version.rules(), "none (allow all)")));
+                return table.toString();
+            });
+        }
+    }
+
+    @Command(
+            name = "revert",
+            description = "Restore an earlier access policy as a new version.",
+            footer = {"  fabric policy revert", "  fabric policy revert 0      remove the policy and allow all traffic"
+            })
+    static final class RevertCommand extends ReplaceCommand {
+        @Mixin
+        private RolloutOption rollout = new RolloutOption();
+
+        @Parameters(
+                arity = "0..1",
+                paramLabel = "VERSION",
+                description =
+                        "Version from 'fabric policy history', or 0 for no policy. Default: the previous version.")
+        private @Nullable Integer version;
+
+        @Override
+        protected void run() throws IOException {
+            RestFabricClient api = client.api();
+            ManagerResponse<List<PolicyVersionInfo>> history = api.listPolicyVersions();
+            List<Integer> versions = history.json()
+                    .valueStream()
+                    .map(item -> item.path("version").asInt())
+                    .toList();
+            int newest = versions.isEmpty() ? 0 : versions.get(versions.size() - 1);
+            int target = version == null ? newest - 1 : version;
+            if (target < 0 || (target > 0 && !versions.contains(target))) {
+                throw new IllegalArgumentException(
+                        "policy version " + target + " not found; see 'fabric policy history'");
+            }
+            // The policy is sent back as received, because an unknown field could restrict access.
+            JsonNode stored = history.json().path(versions.indexOf(target));
+            JsonNode policy = stored.path("policy");
+            Object body = stored.has("text") ? new YamlBody(stored.path("text").asString()) : policy;
+            String etag = Integer.toString(newest);
+            printer.print(
+                    policy.isMissingNode()
+                            ? api.removePolicy(mergeTenants, etag)
+                            : api.setRawPolicy(body, mergeTenants, etag),
+                    effect -> policy.isMissingNode()
+                            ? "Removed the policy: all traffic between nodes is allowed.\n" + formatImpact(effect)
+                            : "Restored policy version " + target + ": " + formatSummary(effect));
+            rollout.report(client.api(), printer);
+        }
+    }
+}

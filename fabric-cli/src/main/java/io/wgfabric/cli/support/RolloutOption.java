@@ -1,0 +1,64 @@
+package io.wgfabric.cli.support;
+
+import static io.wgfabric.cli.output.CountFormat.pluralize;
+
+import io.wgfabric.cli.output.OutputPrinter;
+import io.wgfabric.cli.output.Terminal;
+import io.wgfabric.manager.client.FabricClientException;
+import io.wgfabric.manager.internal.client.RestFabricClient;
+import io.wgfabric.manager.internal.rest.messages.ApiResponses.RolloutResponse;
+import io.wgfabric.protocol.internal.client.ControlPlaneClient;
+import io.wgfabric.protocol.internal.wire.Lease;
+import java.time.Duration;
+import java.util.Objects;
+import picocli.CommandLine.Option;
+
+/** Waits until the online nodes have applied a change that revokes access, and names those that have not. */
+public final class RolloutOption {
+
+    private static final Duration PROGRESS_DELAY = Duration.ofSeconds(2);
+
+    @Option(
+            names = "--no-wait",
+            description =
+                    "Return once the change is committed. Default: wait up to 15s, or longer in a large cluster, for the online nodes to apply it,"
+                            + " and name those that have not.")
+    private boolean noWait;
+
+    /** Prints warnings to standard error. It never fails, because the change has been committed. */
+    public void report(RestFabricClient api, OutputPrinter printer) {
+        if (noWait) {
+            return;
+        }
+        try {
+            RolloutResponse rollout = await(api, printer);
+            if (rollout.pendingCount() > 0) {
+                printer.progress("Warning: the change is not confirmed by "
+                        + pluralize(rollout.pendingCount(), "online node") + ":");
+                rollout.pending()
+                        .forEach(node -> printer.progress("  " + node.name() + ": "
+                                + Objects.requireNonNullElse(
+                                        node.error(), "no response yet; run 'fabric doctor' on it")));
+            }
+        } catch (FabricClientException e) {
+            printer.progress("Warning: cannot check which nodes have applied the change: " + e.getMessage());
+        }
+    }
+
+    private static RolloutResponse await(RestFabricClient api, OutputPrinter printer) {
+        long start = System.nanoTime();
+        boolean showProgress = Terminal.isStdoutTty();
+        RolloutResponse rollout = api.getRollout(null).value();
+        // Every online node reports its netmap with its next renewal at the latest.
+        Duration timeout = Lease.forCluster(rollout.clusterSize()).overdueAfter();
+        while (rollout.pendingCount() > 0 && System.nanoTime() - start < timeout.toNanos()) {
+            if (showProgress && System.nanoTime() - start > PROGRESS_DELAY.toNanos()) {
+                printer.note("Waiting for " + pluralize(rollout.pendingCount(), "node") + " to apply the change...");
+                showProgress = false;
+            }
+            ControlPlaneClient.sleepBeforeRetry();
+            rollout = api.getRollout(rollout.revision()).value();
+        }
+        return rollout;
+    }
+}

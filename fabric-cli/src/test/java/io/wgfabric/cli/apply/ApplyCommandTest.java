@@ -1,0 +1,301 @@
+package io.wgfabric.cli.apply;
+
+import static io.wgfabric.cli.CapturedCliResult.assertExitCode;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertLinesMatch;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.agent.internal.membership.NodeClientFactory;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.DnsSettings;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Operator;
+import io.wgfabric.api.internal.state.Topology;
+import io.wgfabric.api.internal.state.User;
+import io.wgfabric.api.net.DnsRecord;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.cli.CapturedCliResult;
+import io.wgfabric.cli.support.InputFile;
+import io.wgfabric.manager.internal.server.ClusterTestBase;
+import io.wgfabric.manager.internal.server.ManagerServer;
+import io.wgfabric.protocol.internal.codec.Json;
+import io.wgfabric.protocol.internal.node.JoinClient;
+import io.wgfabric.protocol.internal.node.LocalNodeStore;
+import io.wgfabric.protocol.internal.wire.SetRoutesRequest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Tests {@code fabric apply} against real managers, using the example in the runbook and variations of it. */
+@Tag("slow")
+class ApplyCommandTest extends ClusterTestBase {
+    private static final String NO_CHANGES = "No changes.\n";
+
+    private String example = "";
+
+    @BeforeEach
+    void setUp() throws IOException {
+        example = Files.readString(Path.of("../docs/runbook/declarative-configuration.md"))
+                .split("```(yaml)?\n", -1)[1];
+    }
+
+    private ManagerServer bootstrap(String name) throws IOException {
+        ManagerServer manager = cluster.init(name);
+        return manager;
+    }
+
+    private String run(ManagerServer manager, int expectedExit, String... arguments) {
+        Path data = cluster.dataDirectory(manager.settings().name());
+        CapturedCliResult result = CapturedCliResult.executeIn(data, arguments);
+        assertExitCode(expectedExit, result);
+        return result.out() + result.err();
+    }
+
+    private String writeConfig(String text) throws IOException {
+        return Files.writeString(root.resolve("fabric.yaml"), text).toString();
+    }
+
+    private String apply(ManagerServer manager, int expectedExit, String text) throws IOException {
+        String secrets = secretsDir(manager).toString();
+        return run(manager, expectedExit, "apply", writeConfig(text), "--secrets", secrets);
+    }
+
+    private Path secretsDir(ManagerServer manager) {
+        return root.resolve("secrets-" + manager.settings().name());
+    }
+
+    private void join(ManagerServer manager, String name, String token, String... advertised) throws IOException {
+        LocalNodeStore store =
+                new LocalNodeStore(root.resolve(manager.settings().name() + "-" + name));
+        JoinClient.join(
+                store,
+                new JoinClient.JoinOptions(
+                        token, NodeRole.PEER, new NodeName(name), null, 51_820, 51_821, "127.0.0.1", null));
+        List<Prefix> routes = Stream.of(advertised).map(Prefix::parse).toList();
+        String path = "/v1/nodes/" + name + "/advertised-routes";
+        NodeClientFactory.of(store).call("PUT", path, new SetRoutesRequest(routes), String.class);
+    }
+
+    private String createToken(ManagerServer manager, String... options) {
+        String[] command = {"token", "create", "--role", "peer", "-o", "json"};
+        return Json.mapper()
+                .readTree(run(manager, 0, CapturedCliResult.concat(command, options)))
+                .path("token")
+                .asString();
+    }
+
+    /** Sets up a cluster with two joined nodes. The configuration is applied before and after they join. */
+    private void provision(ManagerServer manager, String text) throws IOException {
+        String output = apply(manager, 0, text);
+        assertTrue(output.contains("! node gw-1 has not joined yet\n"), output);
+        String tokenFile = view(manager).tokens().iterator().next().id() + ".token";
+        String token = Files.readString(secretsDir(manager).resolve(tokenFile)).strip();
+        assertFalse(output.contains(token));
+        join(manager, "gw-1", token, "192.168.7.0/24", "10.0.0.0/16");
+        join(manager, "db-1", createToken(manager, "--name", "db-1"), "192.168.7.0/24");
+        run(manager, 0, "node", "approve", "gw-1");
+        apply(manager, 0, text);
+    }
+
+    @Test
+    void exportOmitsEphemeralNodes() throws IOException {
+        ManagerServer manager = bootstrap("m1");
+        join(manager, "web-1", createToken(manager, "--tag", "web"));
+        join(manager, "job-1", createToken(manager, "--tag", "ci", "--ephemeral"));
+
+        String exported = run(manager, 0, "export");
+
+        assertTrue(exported.contains("web-1"), exported);
+        assertFalse(exported.contains("job-1"), exported);
+        assertEquals(NO_CHANGES, apply(manager, 0, exported));
+    }
+
+    @Test
+    void applyIsIdempotentAndExportRoundTrips() throws IOException {
+        ManagerServer first = bootstrap("m1");
+        Revision before = view(first).revision();
+        assertTrue(
+                run(first, 0, "apply", writeConfig(example), "--dry-run").endsWith("planned; nothing was changed.\n"));
+        assertEquals(before, view(first).revision());
+
+        provision(first, example);
+        Revision after = view(first).revision();
+        assertEquals(NO_CHANGES, apply(first, 0, example));
+        String exported = run(first, 0, "export");
+        assertEquals(NO_CHANGES, apply(first, 0, exported));
+        assertEquals(after, view(first).revision());
+        assertEquals(
+                DeclarativeClusterConfig.read(new InputFile(Path.of(writeConfig(example))))
+                        .config(),
+                DeclarativeClusterConfig.read(new InputFile(Path.of(writeConfig(exported))))
+                        .config());
+        String grafanaFile = secretsDir(first).resolve("grafana.json").toString();
+        assertExitCode(0, CapturedCliResult.execute("status", "--context", grafanaFile));
+
+        ManagerServer second = bootstrap("other");
+        provision(second, exported);
+        assertEquals(exported, run(second, 0, "export"));
+    }
+
+    @Test
+    void replacesPresentSectionsAndKeepsOmittedOnes() throws IOException {
+        ManagerServer manager = bootstrap("m1");
+        provision(manager, example);
+        String reduced = """
+                reservations: {}
+                nodes: {db-1: {routes: [192.168.7.0/24]}, gw-1: {}}
+                dns: {domain: fabric.internal, records: {db: [10.0.0.98]}}
+                services: {}
+                tokens: []
+                operators: {admin: admin}
+                policy: none
+                signIn: none
+                """;
+
+        String plan = apply(manager, 0, reduced);
+
+        assertTrue(plan.contains("~ node gw-1: routes []\n~ node db-1: routes [192.168.7.0/24]\n"), plan);
+        assertEquals(NO_CHANGES, apply(manager, 0, reduced));
+        FabricStateView view = view(manager);
+        Cluster state = view.cluster().orElseThrow();
+        assertEquals(
+                List.of("admin"), view.operators().stream().map(Operator::name).toList());
+        assertEquals(Optional.empty(), state.accessPolicy());
+        assertEquals(
+                new DnsSettings("fabric.internal", List.of(new DnsRecord(new NodeName("db"), "10.0.0.98")), List.of()),
+                state.dns());
+        assertTrue(view.tokens().stream().allMatch(token -> token.revoked() != null || token.name() != null));
+        assertEquals(Topology.HUB, state.meshSettings().topology());
+        assertEquals(1380, state.meshSettings().mtu());
+    }
+
+    @Test
+    void removesUnlistedPoolsUnlessTheyAreInUse() throws IOException {
+        ManagerServer manager = bootstrap("m1");
+        apply(manager, 0, "pools: [10.9.0.0/24, 'fd09::/64']\nreservations: {db: [10.9.0.9]}");
+
+        String reserved = apply(manager, 0, "pools: [10.0.0.0/16]");
+        assertTrue(reserved.startsWith("- pool fd09::/64\n! pool fd00::/64 is retained"), reserved);
+        assertTrue(reserved.contains("! pool 10.9.0.0/24 is retained"), reserved);
+
+        String widened = apply(manager, 0, "pools: [10.9.0.0/16]\nreservations: {}");
+        assertTrue(widened.contains("- pool 10.9.0.0/24\n+ pool 10.9.0.0/16\n"), widened);
+    }
+
+    @Test
+    void invalidFileFailsWithoutChanges() throws IOException {
+        ManagerServer manager = bootstrap("m1");
+        Revision before = view(manager).revision();
+        String pool = "pools: [10.9.0.0/16]\n";
+        Map<String, String> invalidConfigs = Map.of(
+                "policy:", "/policy has no value",
+                "dns: {domain: a.internal, records: {wpad: [10.0.0.9]}}", "wpad is reserved",
+                "dns: {domain: localhost}", "localhost is reserved",
+                "tokns: []", "tokns",
+                "pools: []", "line 2",
+                "tokens: [{role: peer, ttl: soon}]", "'soon' is not a valid duration",
+                "mesh: {}", "line 2: field 'mesh.topology' is required",
+                "operators: {bob: viewer}", "must be an admin",
+                "signIn: {issuer: 'http://id.example.net', client: c, roles: {a: admin}}", "invalid issuer");
+        for (Map.Entry<String, String> invalid : invalidConfigs.entrySet()) {
+            String output = apply(manager, 2, pool + invalid.getKey());
+            assertTrue(output.contains(invalid.getValue()) && output.lines().count() == 1, output);
+            assertTrue(output.contains("fabric.yaml, line 2: "), output);
+        }
+        assertTrue(apply(manager, 1, pool + "operators: {bob: admin}").contains("would revoke admin"));
+        assertTrue(apply(manager, 1, pool + "policy: {rules: [], tests: [{from: '*', to: '*', allow: [icmp]}]}")
+                .contains("test 1 failed"));
+        assertTrue(run(manager, 2, "apply", writeConfig(pool + "tokens: [{role: peer}]"))
+                .contains("--secrets DIR"));
+        assertEquals(before, view(manager).revision());
+    }
+
+    @Test
+    void grantsNothingToSelfNamedNodeUntilItIsApproved() throws IOException {
+        ManagerServer manager = bootstrap("m1");
+        join(manager, "db-1", createToken(manager), "192.168.7.0/24", "10.0.0.0/16");
+        join(manager, "db-2", createToken(manager, "--tag", "guest"));
+        List<String> grants = List.of(
+                "nodes: {db-1: {tags: [db]}}",
+                "nodes: {db-1: {routes: [192.168.7.0/24]}}",
+                "nodes: {db-1: {hub: true}}",
+                "reservations: {db-1: [10.0.0.99]}",
+                "dns: {domain: fabric.internal, records: {db: [db-1]}}",
+                "policy: {rules: [{from: ['node:db-1'], to: ['*']}]}");
+        Revision before = view(manager).revision();
+
+        for (String grant : grants) {
+            String output = apply(manager, 1, "pools: [10.9.0.0/16]\n" + grant);
+            assertTrue(output.contains("fabric node approve db-1"), output);
+        }
+        assertEquals(NO_CHANGES, apply(manager, 0, run(manager, 0, "export")));
+        assertEquals(before, view(manager).revision());
+        assertTrue(apply(manager, 0, "nodes: {db-2: {}}").contains("1 change applied"));
+
+        run(manager, 0, "node", "approve", "db-2", "db-1");
+        for (String grant : grants) {
+            assertTrue(apply(manager, 0, grant).contains(" applied."));
+        }
+    }
+
+    @Test
+    void namedTokenNeedsNoApprovalAndIsNotRecreatedAfterUse() throws IOException {
+        ManagerServer manager = bootstrap("m1");
+        String text = "tokens: [{role: peer, name: db-1}]\nnodes: {db-1: {tags: [db]}}";
+        apply(manager, 0, text);
+        assertTrue(apply(manager, 0, text).endsWith(NO_CHANGES));
+        String tokenFile = view(manager).tokens().iterator().next().id() + ".token";
+
+        join(
+                manager,
+                "db-1",
+                Files.readString(secretsDir(manager).resolve(tokenFile)).strip());
+
+        assertEquals("~ node db-1: tags [db]\n1 change applied.\n", apply(manager, 0, text));
+    }
+
+    @Test
+    void resolvesOwnersAndValidatesReplacementsBeforeRevoking() throws IOException {
+        ManagerServer manager = bootstrap("m1");
+        String text = "tokens: [{role: peer, owner: bob}]\noperators: {admin: admin, ci: {role: operator, owner: bob}}";
+        apply(manager, 0, text);
+        run(manager, 0, "user", "rename", "bob", "robert");
+        createToken(manager, "--owner", "eve");
+        run(manager, 0, "user", "remove", "eve", "--yes", "--no-wait");
+        Revision before = view(manager).revision();
+
+        assertEquals(NO_CHANGES, apply(manager, 0, text));
+        assertEquals(NO_CHANGES, apply(manager, 0, text.replace("bob", User.idOf("", "bob"))));
+        assertTrue(apply(manager, 2, text.replace("bob}]", "eve}]")).contains("was removed"));
+        assertTrue(apply(manager, 2, text.replace("bob}}", "eve}}")).contains("was removed"));
+        assertTrue(apply(manager, 2, text.replace("}}", ", ttl: 367d}}")).contains("1s to 366d"));
+        assertTrue(apply(manager, 2, text.replace("}}", ", tags: []}}")).contains("must not be empty"));
+        assertEquals(before, view(manager).revision());
+    }
+
+    @Test
+    void removingTheOwnerOfTheCallersCredentialWarnsAndSucceeds() throws IOException {
+        ManagerServer manager = bootstrap("m1");
+        apply(manager, 0, "operators: {admin: admin, bob: {role: admin, owner: bob}}");
+        createToken(manager, "--owner", "bob-3f9c01ab");
+        String context = secretsDir(manager).resolve("bob.json").toString();
+
+        CapturedCliResult result = CapturedCliResult.execute("user", "remove", "bob", "--yes", "--context", context);
+
+        assertExitCode(0, result);
+        assertLinesMatch(
+                Stream.of(".*bob-3f9c01ab may be the same person.*", ".*the credential that you are using.*"),
+                result.err().lines());
+    }
+}

@@ -1,4 +1,0 @@
-@NullMarked
-package io.wgfabric.cli.support;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Evaluates access policies and compiles them into packet filters, without side effects. */
-@NullMarked
-package io.wgfabric.core.internal.access;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,38 @@
+package io.wgfabric.core.internal.audit;
+
+import static io.wgfabric.core.internal.state.CommandDefinition.define;
+import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.system;
+
+import io.wgfabric.api.CommandRejection;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.state.CommandDefinition;
+import io.wgfabric.core.internal.state.PermissionChecker;
+import java.util.List;
+import java.util.Objects;
+
+/** The commands for the audit log. */
+public final class AuditCommands {
+public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
+define(
+                    "record-rejection/1",
+                    RecordRejection.class,
+                    c -> system(c.subject()),
+                    PermissionChecker::recordRejection));
+
+private AuditCommands() {}
+
+
+    /**
+     * Adds an audit entry for rejected API requests. It covers requests that never reached the Raft log.
+     *
+     * @param subject what was requested
+     * @param count the number of rejections since the last entry; they are aggregated so that an attacker cannot flood
+     *     the log
+     */
+    public record RecordRejection(String subject, CommandRejection.Reason reason, int count) implements Command {
+        public RecordRejection {
+            Objects.requireNonNull(subject);
+            Objects.requireNonNull(reason);
+        }
+    }
+}

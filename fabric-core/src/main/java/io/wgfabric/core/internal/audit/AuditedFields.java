@@ -1,0 +1,249 @@
+package io.wgfabric.core.internal.audit;
+
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.TextEnum;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.DnsSettings;
+import io.wgfabric.api.internal.state.IdentityProvider;
+import io.wgfabric.api.internal.state.JoinRule;
+import io.wgfabric.api.internal.state.MeshSettings;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.Operator;
+import io.wgfabric.api.internal.state.OperatorId;
+import io.wgfabric.api.internal.state.ProviderAccount;
+import io.wgfabric.api.internal.state.Token;
+import io.wgfabric.api.internal.state.User;
+import io.wgfabric.api.node.NodeOwner;
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.policy.AccessRule;
+import io.wgfabric.core.internal.state.FabricState;
+import java.nio.charset.StandardCharsets;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The fields of one object whose changes the audit log records. None of them is a secret. Their names and formats are
+ * hashed into the state, so changing one needs a new feature level.
+ */
+public final class AuditedFields {
+    /** The subjects that stand for groups of cluster settings. */
+    static final List<String> SETTINGS = List.of("mesh", "policy", "dns", "identity-provider", "join-rules");
+
+    private final FabricState state;
+    private final SortedMap<String, SortedSet<String>> fields = new TreeMap<>();
+
+    /** An object that does not exist in the state has no fields. */
+    AuditedFields(FabricState state, String subject) {
+        this.state = state;
+        Cluster cluster = state.cluster();
+        if (cluster == null) {
+            return;
+        }
+        switch (subject) {
+            case "mesh" -> addMesh(cluster.meshSettings());
+            case "policy" -> cluster.accessPolicy().ifPresent(this::addPolicy);
+            case "dns" -> addDns(cluster.dns());
+            case "identity-provider" -> Optional.ofNullable(cluster.provider()).ifPresent(this::addProvider);
+            case "join-rules" -> state.access().joinRules().forEach(stored -> addJoinRule(stored.rule()));
+            default -> {
+                node(state, subject).ifPresent(this::addNode);
+                operator(state, subject).ifPresent(this::addOperator);
+                user(state, subject).ifPresent(this::addUser);
+                Optional.of(subject)
+                        .filter(TokenId::isValid)
+                        .map(TokenId::new)
+                        .map(state.tokens()::get)
+                        .ifPresent(this::addToken);
+            }
+        }
+    }
+
+    static Optional<String> name(FabricState state, String id) {
+        return node(state, id)
+                .map(node -> node.name().text())
+                .or(() -> operator(state, id).map(Operator::name))
+                .or(() -> user(state, id).map(User::name));
+    }
+
+    /**
+     * Returns whether a field is exempt from the size limit of an entry. One command can change many of these, and they
+     * have no other history. The limits on DNS records and join rules bound them.
+     */
+    static boolean isAlwaysListed(String subject, String field) {
+        return subject.equals("dns") || (subject.equals("join-rules") && field.endsWith(".tags"));
+    }
+
+    /** Returns the values that the other object lacks. */
+    SortedMap<String, List<String>> minus(AuditedFields other) {
+        SortedMap<String, List<String>> difference = new TreeMap<>();
+        fields.forEach((field, values) -> {
+            SortedSet<String> others = other.fields.getOrDefault(field, Collections.emptySortedSet());
+            difference.put(
+                    field,
+                    values.stream().filter(value -> !others.contains(value)).toList());
+        });
+        return difference;
+    }
+
+    private static Optional<Node> node(FabricState state, String id) {
+        return Optional.of(id).filter(NodeId::isValid).map(NodeId::new).map(state.nodes()::get);
+    }
+
+    private static Optional<Operator> operator(FabricState state, String id) {
+        return Optional.of(id).filter(OperatorId::isValid).map(OperatorId::new).map(state.operators()::get);
+    }
+
+    private static Optional<User> user(FabricState state, String id) {
+        return Optional.ofNullable(state.access().users().get(id));
+    }
+
+    private void addNode(Node node) {
+        add("name", node.name());
+        add("nameApproved", !node.isSelfNamed());
+        add("role", node.role().label());
+        add("state", node.state());
+        add("addresses", node.addresses());
+        add("tags", node.tags());
+        add("token", node.token());
+        add("ephemeral", node.ephemeral());
+        add("expires", node.expires());
+        add("routes", node.routing().approved());
+        add("standbyRoutes", node.routing().standby());
+        add("services", node.routing().services());
+        add("hub", node.isHub());
+        add("gateway", node.isGateway());
+        NodeOwner owner = node.owner();
+        if (owner != null) {
+            add("owner", owner.name());
+            add("groups", owner.groups());
+            add("signInExpires", owner.expires());
+        }
+    }
+
+    private void addToken(Token token) {
+        add("role", token.role().label());
+        add("uses", token.uses() == 0 ? "unlimited" : token.uses());
+        add("notBefore", token.notBefore().isAfter(token.created()) ? token.notBefore() : null);
+        add("expires", token.expires());
+        add("tags", token.tags());
+        add("name", token.name());
+        add("addresses", token.address());
+        add("ephemeral", token.ephemeral());
+        add("grace", token.grace());
+        add("needsApproval", token.needsApproval());
+        add("revoked", token.revoked() != null);
+        add("description", token.provenance().description());
+        Optional.ofNullable(token.owner()).flatMap(id -> user(state, id)).ifPresent(owner -> {
+            add("owner", owner.name());
+            add("groups", owner.groups());
+        });
+    }
+
+    private void addOperator(Operator operator) {
+        add("name", operator.name());
+        add("role", operator.role());
+        add("tags", operator.tags());
+        add("expires", operator.expires());
+        add(
+                "description",
+                operator.provenance() == null ? null : operator.provenance().description());
+        Optional.ofNullable(operator.owner())
+                .flatMap(id -> user(state, id))
+                .ifPresent(owner -> add("owner", owner.name()));
+    }
+
+    private void addUser(User user) {
+        add("name", user.name());
+        add("groups", user.groups());
+        add("nameApproved", user.nameApproved());
+        add("suspension", user.suspension());
+        add("removed", user.removed() != null);
+        ProviderAccount account = user.account();
+        add("account", account == null || account.hasAccess() || user.removed() != null ? null : account.state());
+    }
+
+    private void addMesh(MeshSettings mesh) {
+        add("topology", mesh.topology());
+        add("rotateEvery", mesh.rotateEvery());
+        add("relayMbps", mesh.relayMbpsOrDefault());
+        add("mtu", mesh.mtuOrDefault());
+        add("flowLogs", mesh.hasFlowLogs());
+    }
+
+    private void addPolicy(AccessPolicy policy) {
+        add("groups", policy.groups());
+        for (AccessRule rule : policy.rules()) {
+            add(
+                    "rules",
+                    (rule.name() == null ? "" : rule.name() + ": ") + rule.from() + " > " + rule.to()
+                            + (rule.ports() == null ? "" : " " + rule.ports()));
+        }
+    }
+
+    private void addDns(DnsSettings dns) {
+        add("domain", dns.domain());
+        add("services", dns.services());
+        dns.records().forEach(record -> add("records." + record.name(), record.target()));
+        dns.upstreams().forEach(upstream -> add("upstreams." + upstream.domain(), upstream.servers()));
+    }
+
+    private void addProvider(IdentityProvider provider) {
+        add("issuer", provider.issuer());
+        add("client", provider.client());
+        add("clientAuthMethod", provider.clientAuthMethod());
+        add("scopes", provider.scopes());
+        add("groupsClaim", provider.groupsClaim());
+        provider.roles().forEach((group, role) -> add("roles." + role.text(), group));
+        add("recheck", provider.recheck());
+        add("maxUnconfirmed", provider.maxUnconfirmed());
+        add("ca", fingerprint(provider.ca()));
+        add("authorizationParameters", provider.authorizationParameters());
+        IdentityProvider.UserNodes nodes = provider.nodes();
+        if (nodes != null) {
+            add("nodes.groups", nodes.groups());
+            add("nodes.maxPerUser", nodes.maxPerUser());
+            add("nodes.expiry", nodes.expiry());
+            add("nodes.trustNames", nodes.trustNames());
+            add("nodes.deviceFlow", nodes.deviceFlow());
+        }
+    }
+
+    private void addJoinRule(JoinRule rule) {
+        add(rule.name() + ".issuer", rule.issuer());
+        add(rule.name() + ".audience", rule.audience());
+        add(rule.name() + ".claims", rule.claims());
+        add(rule.name() + ".tags", rule.tags());
+        add(rule.name() + ".jwks", fingerprint(rule.jwks()));
+        add(rule.name() + ".ca", fingerprint(rule.ca()));
+    }
+
+    private static @Nullable String fingerprint(@Nullable String document) {
+        return document == null
+                ? null
+                : "sha256:"
+                        + Bytes.sha256(document.getBytes(StandardCharsets.UTF_8))
+                                .hex();
+    }
+
+    /** Adds a value, the elements of a collection, or one field per key of a map. Null and false add nothing. */
+    private void add(String field, @Nullable Object value) {
+        if (value instanceof Collection<?> elements) {
+            elements.forEach(element -> add(field, element));
+        } else if (value instanceof Map<?, ?> map) {
+            map.forEach((key, element) -> add(field + "." + key, element));
+        } else if (value != null && !value.equals(false)) {
+            fields.computeIfAbsent(field, key -> new TreeSet<>())
+                    .add(value instanceof TextEnum constant ? constant.text() : value.toString());
+        }
+    }
+}

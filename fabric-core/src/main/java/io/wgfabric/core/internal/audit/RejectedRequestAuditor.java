@@ -1,0 +1,141 @@
+package io.wgfabric.core.internal.audit;
+
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.internal.audit.AuditCommands.RecordRejection;
+import io.wgfabric.core.internal.command.StateReplica;
+import io.wgfabric.protocol.internal.ratelimit.ClientIpNormalizer;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.LongSupplier;
+
+/**
+ * Counts requests that were rejected before reaching the Raft log, and summarizes them in the audit log. It
+ * periodically writes one entry per source, subject and reason. Thread-safe.
+ *
+ * <p>A flood of rejections cannot evict other audit entries. Excess sources are counted anonymously, and writes are
+ * limited to a burst of {@value #BURST} entries, then one per five minutes. Counts accumulate until they can be
+ * written.
+ *
+ * <p>The state machine itself rejects, and individually audits, attempts with a correctly signed token. After
+ * {@value #MAX_AUDITED_PER_TOKEN} rejections of one token, further ones are only counted here.
+ */
+public final class RejectedRequestAuditor {
+    /** The maximum number of client addresses with their own rejection counter. The others share a counter. */
+    private static final int MAX_SOURCES = 64;
+
+    /** The maximum number of separate counters for rejected requests. Further rejections share an overflow counter. */
+    private static final int MAX_KEYS = 128;
+
+    /** The token bucket capacity for rate-limiting audit log writes. */
+    private static final int BURST = 64;
+
+    /**
+     * The average interval between audit entries about rejected requests. This allows 288 per day; the audit log
+     * retains 10,000 entries.
+     */
+    private static final long NANOS_PER_ENTRY = 300_000_000_000L;
+
+    /**
+     * The maximum number of individually audited join rejections per token. It exceeds the expected number of parallel
+     * joins.
+     */
+    public static final int MAX_AUDITED_PER_TOKEN = 256;
+
+    private record CounterKey(String subject, Reason reason, String source) {}
+
+    private static final CounterKey OVERFLOW = new CounterKey("others", Reason.NOT_ALLOWED, "");
+
+    private final LongSupplier nanoTime;
+    private final Map<CounterKey, Integer> counts = new LinkedHashMap<>();
+    private final Map<TokenId, Integer> auditedByToken = new LinkedHashMap<>(64, 0.75f, true) {
+        private static final long serialVersionUID = 1L;
+
+        @Override
+        protected boolean removeEldestEntry(Map.Entry<TokenId, Integer> eldest) {
+            return size() > ClusterLimits.MAX_TOKENS;
+        }
+    };
+    private long budget = BURST;
+    private long lastRefillNanos;
+
+    public RejectedRequestAuditor() {
+        this(System::nanoTime);
+    }
+
+    RejectedRequestAuditor(LongSupplier nanoTime) {
+        this.nanoTime = nanoTime;
+        lastRefillNanos = nanoTime.getAsLong();
+    }
+
+    /** Counts a rejected request. The subject names the operation and must be a fixed keyword, never client input. */
+    public synchronized void record(String subject, Reason reason, String remoteAddress) {
+        increment(new CounterKey(subject, reason, ClientIpNormalizer.normalize(remoteAddress)), 1);
+    }
+
+    /** Returns whether a rejected join should get its own audit entry. Each token has a limit on such entries. */
+    public synchronized boolean shouldAudit(TokenId token) {
+        return auditedByToken.getOrDefault(token, 0) < MAX_AUDITED_PER_TOKEN;
+    }
+
+    /** Counts one audit log entry against a join token's limit. See {@link #shouldAudit}. */
+    public synchronized void recordAudited(TokenId token) {
+        auditedByToken.merge(token, 1, Integer::sum);
+    }
+
+    /** Returns the number of audit log entries waiting to be written. Each summarizes similar rejected requests. */
+    public synchronized int pendingCount() {
+        return counts.size();
+    }
+
+    private void increment(CounterKey key, int amount) {
+        CounterKey effectiveKey = key;
+        if (!counts.containsKey(effectiveKey) && counts.size() >= MAX_SOURCES) {
+            effectiveKey = new CounterKey(key.subject(), key.reason(), "");
+        }
+        if (!counts.containsKey(effectiveKey) && counts.size() >= MAX_KEYS) {
+            effectiveKey = OVERFLOW;
+        }
+        counts.merge(effectiveKey, amount, (a, b) -> (int) Math.min(Integer.MAX_VALUE, (long) a + b));
+    }
+
+    /** Writes the counts of rejected requests to the audit log. Counters beyond the rate limit keep accumulating. */
+    public void flush(StateReplica fabric, String manager) {
+        for (Map.Entry<CounterKey, Integer> entry : drain()) {
+            CounterKey key = entry.getKey();
+            int count = entry.getValue();
+            fabric.submit(
+                            new Actor(Actor.Kind.SYSTEM, manager, key.source()),
+                            new RequestId("rejections:" + UUID.randomUUID()),
+                            new RecordRejection(key.subject(), key.reason(), count))
+                    .whenComplete((outcome, failure) -> {
+                        if (failure != null) {
+                            requeue(key, count);
+                        }
+                    });
+        }
+    }
+
+    private synchronized List<Map.Entry<CounterKey, Integer>> drain() {
+        long refill = (nanoTime.getAsLong() - lastRefillNanos) / NANOS_PER_ENTRY;
+        budget = Math.min(BURST, budget + refill);
+        lastRefillNanos += refill * NANOS_PER_ENTRY;
+        List<Map.Entry<CounterKey, Integer>> batch = counts.entrySet().stream()
+                .limit(Math.max(0, budget))
+                .map(Map.Entry::copyOf)
+                .toList();
+        batch.forEach(entry -> counts.remove(entry.getKey()));
+        budget -= batch.size();
+        return batch;
+    }
+
+    private synchronized void requeue(CounterKey key, int count) {
+        budget++;
+        increment(key, count);
+    }
+}

@@ -1,0 +1,139 @@
+package io.wgfabric.core.internal.audit;
+
+import io.wgfabric.api.AuditEntry;
+import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.internal.command.Event;
+import io.wgfabric.core.internal.state.FabricState;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The changes that one command made, for its audit entry. They come from comparing the states, so they include side
+ * effects, and a handler cannot forget one. Only the objects that the command's events name are compared, so the cost
+ * does not grow with the cluster.
+ */
+public final class StateDiff {
+    /** Counted for each stored string, so that many short values are bounded too. */
+    private static final int STRING_OVERHEAD_BYTES = 8;
+
+    private static final Set<String> GRANTS = Set.of("role", "tags", "routes");
+
+    private final FabricState before;
+    private final FabricState after;
+    private final List<AuditEntry.Change> changes = new ArrayList<>();
+    private int remainingBytes = ClusterLimits.MAX_AUDIT_CHANGE_BYTES;
+    private int omittedValues;
+
+    public StateDiff(FabricState before, FabricState after, String subject, List<Event> events) {
+        this.before = before;
+        this.after = after;
+        boolean sameSettings = Objects.equals(before.cluster(), after.cluster())
+                && before.access().joinRules().equals(after.access().joinRules());
+        Stream.concat(
+                        sameSettings ? Stream.empty() : AuditedFields.SETTINGS.stream(),
+                        events.stream().flatMap(this::subjectsOf))
+                .map(Object::toString)
+                .distinct()
+                .sorted(Comparator.comparing(id -> !id.equals(subject)))
+                .forEachOrdered(this::compare);
+    }
+
+    public List<AuditEntry.Change> changes() {
+        return changes;
+    }
+
+    public int omittedValues() {
+        return omittedValues;
+    }
+
+    /** Returns the name of a node, credential or user after the command, or its last name if it was deleted. */
+    public @Nullable String name(String id) {
+        return AuditedFields.name(after, id)
+                .or(() -> AuditedFields.name(before, id))
+                .orElse(null);
+    }
+
+    /** An application chooses its own ID, so that ID must not resolve to the name of a credential or node. */
+    public @Nullable String actorName(Actor actor) {
+        return actor.kind() == Actor.Kind.APPLICATION ? null : name(actor.id());
+    }
+
+    private Stream<?> subjectsOf(Event event) {
+        if (event instanceof Event.NodeJoined joined) {
+            return Stream.of(joined.node());
+        } else if (event instanceof Event.NodeChanged changed) {
+            return Stream.of(changed.node());
+        } else if (event instanceof Event.NodeRemoved removed) {
+            return Stream.of(removed.node());
+        } else if (event instanceof Event.TokenCreated created) {
+            return Stream.of(created.token());
+        } else if (event instanceof Event.TokenRevoked revoked) {
+            return Stream.of(revoked.token());
+        } else if (event instanceof Event.OperatorCreated created) {
+            return Stream.of(created.operator());
+        } else if (event instanceof Event.OperatorRevoked revoked) {
+            return Stream.of(revoked.operator());
+        } else if (event instanceof Event.UserChanged changed) {
+            return Stream.of(changed.user());
+        }
+        return event instanceof Event.ClusterBootstrapped ? after.operators().keySet().stream() : Stream.empty();
+    }
+
+    private void compare(String subject) {
+        AuditedFields old = new AuditedFields(before, subject);
+        AuditedFields current = new AuditedFields(after, subject);
+        SortedMap<String, List<String>> removals = old.minus(current);
+        int removalBytes = removals.entrySet().stream()
+                .flatMapToInt(field -> field.getValue().stream().mapToInt(value -> size(field.getKey()) + size(value)))
+                .sum();
+        SortedMap<String, List<String>> added =
+                truncate(subject, current.minus(old), Math.min(removalBytes, remainingBytes / 2));
+        SortedMap<String, List<String>> removed = truncate(subject, removals, 0);
+        if (!added.isEmpty() || !removed.isEmpty()) {
+            String name = name(subject);
+            remainingBytes -= size(subject) + (name == null ? 0 : size(name));
+            changes.add(new AuditEntry.Change(subject, name, removed, added));
+        }
+    }
+
+    /** Keeps the values that fit. Grants go first, and then short lists, so that padding cannot displace them. */
+    private SortedMap<String, List<String>> truncate(
+            String subject, SortedMap<String, List<String>> fields, int reservedBytes) {
+        List<Map.Entry<String, List<String>>> shortestFirst = new ArrayList<>(fields.entrySet());
+        shortestFirst.sort(Comparator.comparingInt(
+                field -> GRANTS.contains(field.getKey()) ? 0 : field.getValue().size()));
+        SortedMap<String, List<String>> kept = new TreeMap<>();
+        for (Map.Entry<String, List<String>> field : shortestFirst) {
+            if (AuditedFields.isAlwaysListed(subject, field.getKey())
+                    && !field.getValue().isEmpty()) {
+                kept.put(field.getKey(), field.getValue());
+                continue;
+            }
+            for (String value : field.getValue()) {
+                int bytes = size(value) + (kept.containsKey(field.getKey()) ? 0 : size(field.getKey()));
+                if (bytes > remainingBytes - reservedBytes) {
+                    omittedValues++;
+                } else {
+                    remainingBytes -= bytes;
+                    kept.computeIfAbsent(field.getKey(), key -> new ArrayList<>())
+                            .add(value);
+                }
+            }
+        }
+        return kept;
+    }
+
+    private static int size(String text) {
+        return text.getBytes(StandardCharsets.UTF_8).length + STRING_OVERHEAD_BYTES;
+    }
+}

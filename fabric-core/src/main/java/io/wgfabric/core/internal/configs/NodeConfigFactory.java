@@ -1,0 +1,87 @@
+package io.wgfabric.core.internal.configs;
+
+import io.wgfabric.api.CommandRejectedException;
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.core.NodeConfig;
+import io.wgfabric.core.internal.replica.RequestExecutor;
+import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.NetmapFactory.Audience;
+import io.wgfabric.protocol.internal.netmap.NetmapFactory;
+import io.wgfabric.protocol.internal.netmap.NetmapSigner;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * Builds and signs the configurations of one state version. A netmap that nodes share is built and signed at most
+ * once. Thread-safe.
+ *
+ * <p>Every configuration carries exactly this version, so the versions of linearizable reads never decrease, whichever
+ * manager serves them. The netmaps that are cached for agents carry the version at which a manager first saw their
+ * content, which differs between managers.
+ */
+final class NodeConfigFactory {
+    private final FabricStateView view;
+    private final NetmapSigner signer;
+    private final NetmapFactory netmaps;
+    private final Map<Audience, Netmap> shared = new HashMap<>();
+    private final Map<Audience, String> signedShared = new HashMap<>();
+
+    NodeConfigFactory(FabricStateView view, NetmapSigner signer) {
+        netmaps = new NetmapFactory(view);
+        this.view = view;
+        this.signer = signer;
+    }
+
+    boolean isFor(FabricStateView otherView, NetmapSigner otherSigner) {
+        return view.stateVersion().equals(otherView.stateVersion())
+                && signerId().equals(otherSigner.id());
+    }
+
+    String signerId() {
+        return signer.id();
+    }
+
+    /** Returns a node's netmap, or throws {@link CommandRejectedException} if the node gets none. */
+    synchronized Netmap netmap(NodeId node) {
+        requireRecipient(node);
+        Audience audience = netmaps.audienceOf(node).orElseThrow();
+        return audience.receiver() == null
+                ? shared.computeIfAbsent(audience, netmaps::netmap)
+                : netmaps.netmap(audience);
+    }
+
+    /** Signs the netmap that {@link #netmap} returned for a node. */
+    synchronized NodeConfig sign(NodeId node, Netmap netmap) {
+        Audience audience = netmaps.audienceOf(node).orElseThrow();
+        String text = audience.receiver() == null
+                ? signedShared.computeIfAbsent(audience, key -> signer.sign(netmap))
+                : signer.sign(netmap);
+        return new DefaultNodeConfig(netmap, netmap.member(node).orElseThrow(), text);
+    }
+
+    private void requireRecipient(NodeId id) {
+        Node node = view.node(id)
+                .orElseThrow(() -> RequestExecutor.rejection(
+                        Reason.NODE_UNKNOWN,
+                        view.removedNode(id)
+                                .map(removed -> "node " + removed.node().name() + " was removed from the cluster")
+                                .orElse("node " + id + " is not a member of this cluster")));
+        if (node.isDevice()) {
+            throw noConfig(node, "it is a device, which connects only to its gateway; see 'fabric device --help'");
+        }
+        if (node.isPending()) {
+            throw noConfig(node, "it is pending; approve it first");
+        }
+        if (!node.isActive()) {
+            throw noConfig(node, node.isExpired() ? node.status().cause() : "it is quarantined; release it first");
+        }
+    }
+
+    private static CommandRejectedException noConfig(Node node, String cause) {
+        return RequestExecutor.rejection(
+                Reason.NODE_WRONG_STATE, "node " + node.name() + " has no configuration: " + cause);
+    }
+}

@@ -1,0 +1,381 @@
+package io.wgfabric.core.internal.devices;
+
+import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
+import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
+
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.state.Node.NameOrigin;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.NodeRoutingConfig;
+import io.wgfabric.api.internal.state.Token;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.GatewaySettings;
+import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.node.NodeOwner;
+import io.wgfabric.api.node.NodePublicKeys;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.devices.DeviceCommands.AddDevice;
+import io.wgfabric.core.internal.devices.DeviceCommands.ImportServer;
+import io.wgfabric.core.internal.devices.DeviceCommands.MoveDevices;
+import io.wgfabric.core.internal.devices.DeviceCommands.SetGateways;
+import io.wgfabric.core.internal.identity.NodeOwnerHandler;
+import io.wgfabric.core.internal.identity.UserHandler;
+import io.wgfabric.core.internal.ipam.AddressAllocationHandler;
+import io.wgfabric.core.internal.ipam.IpamCommands.ReserveAddress;
+import io.wgfabric.core.internal.nodes.JoinHandler;
+import io.wgfabric.core.internal.nodes.NameGuard;
+import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
+import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
+import io.wgfabric.core.internal.routes.RouteCommands.ApproveRoutes;
+import io.wgfabric.core.internal.routes.RouteCommands.SetHub;
+import io.wgfabric.core.internal.routes.SubnetRoutingHandler;
+import io.wgfabric.core.internal.state.CommandHandlerResult;
+import io.wgfabric.core.internal.state.FabricState;
+import io.wgfabric.core.internal.state.StateTransaction;
+import io.wgfabric.core.internal.tokens.TokenHandler;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Handles the commands for agentless WireGuard clients (devices) and the gateway nodes that serve them. */
+public final class DeviceHandler {
+    /** The name of the secret that stores the WireGuard private key for serving agentless clients. */
+    public static final String GATEWAY_KEY_NAME = "gateway-key";
+
+    private static final String SUBJECT = "gateways";
+    private static final int MAX_SEALED_BYTES = 128;
+
+    private DeviceHandler() {}
+
+    /** Returns the name of the cluster secret that holds a device's pre-shared key. */
+    public static String pskSecretName(NodeId device) {
+        return "device-key-" + device;
+    }
+
+    static CommandHandlerResult setGateways(StateTransaction tx, SetGateways command) {
+        Message error = validate(tx, command);
+        if (error != null) {
+            return rejected(SUBJECT, Reason.INVALID, error);
+        }
+        CommandHandlerResult rejection =
+                storeSecret(tx, GATEWAY_KEY_NAME, command.secret(), command.sealingGeneration());
+        rejection = rejection == null ? applyGatewaySettings(tx, command.settings()) : rejection;
+        if (rejection != null) {
+            return rejection;
+        }
+        assignGateways(tx, command.nodes());
+        GatewaySettings settings = command.settings();
+        return accepted(SUBJECT, MessageCode.GATEWAYS_SET, command.nodes(), settings.endpoint(), settings.key());
+    }
+
+    private static void assignGateways(StateTransaction tx, List<NodeId> gateways) {
+        for (Node node : tx.nodes().values()) {
+            boolean isGateway = gateways.contains(node.id());
+            if (isGateway || node.id().equals(node.routing().gateway())) {
+                tx.updateNode(node.withRouting(node.routing().withGateway(isGateway ? node.id() : null)));
+            }
+        }
+    }
+
+    /**
+     * Drops the gateways' address in a removed pool. With their last address, they also give up their key and port,
+     * which may belong to an imported server that is running again.
+     */
+    public static void dropGatewayAddress(StateTransaction tx, Prefix pool) {
+        GatewaySettings current = gatewaySettings(tx);
+        if (current == null) {
+            return;
+        }
+        List<Address> remaining = current.addresses().stream()
+                .filter(address -> !pool.contains(address))
+                .toList();
+        if (remaining.isEmpty()) {
+            tx.cluster = tx.requireCluster().withGateways(null);
+            tx.secrets = tx.secrets.minus(GATEWAY_KEY_NAME);
+            assignGateways(tx, List.of());
+        } else {
+            tx.cluster = tx.requireCluster()
+                    .withGateways(new GatewaySettings(current.key(), current.host(), current.port(), remaining));
+        }
+    }
+
+    private static @Nullable GatewaySettings gatewaySettings(StateTransaction tx) {
+        return tx.cluster == null ? null : tx.cluster.gateways();
+    }
+
+    private static @Nullable Message validate(StateTransaction tx, SetGateways command) {
+        if (command.nodes().size() > ClusterLimits.MAX_GATEWAYS) {
+            return MessageCode.GATEWAY_LIMIT_REACHED.with(ClusterLimits.MAX_GATEWAYS);
+        }
+        GatewaySettings current = gatewaySettings(tx);
+        if (current == null || !current.key().equals(command.settings().key())) {
+            // The system actor may only create the first key, so that two racing managers cannot replace each other's
+            // key.
+            if (command.secret() == null || (current != null && tx.actor.kind() == Actor.Kind.SYSTEM)) {
+                return MessageCode.GATEWAYS_CHANGED_CONCURRENTLY.with();
+            }
+        }
+        int port = command.settings().port();
+        for (NodeId id : command.nodes()) {
+            Node node = tx.nodes().get(id);
+            if (node == null || !node.isHub()) {
+                return MessageCode.GATEWAY_NOT_HUB.with(node == null ? id : node.name());
+            }
+            if (node.endpoints().usesPort(port)) {
+                return MessageCode.GATEWAY_PORT_CONFLICT.with(port, node.name());
+            }
+        }
+        return null;
+    }
+
+    /** Returns why an accepted command must be undone to keep the existing devices working, or null. */
+    public static @Nullable Message checkGatewayChange(FabricState before, StateTransaction tx, Command command) {
+        // Quarantine, token revocation and expiry always succeed.
+        boolean checked = (command instanceof SetGateways set && !set.force())
+                || command instanceof ImportServer
+                || command instanceof AdvertiseRoutes
+                || command instanceof SetHub
+                || (command instanceof RemoveNode && tx.actor.kind() != Actor.Kind.SYSTEM);
+        GatewaySettings previous =
+                before.cluster() == null ? null : before.cluster().gateways();
+        GatewaySettings next = gatewaySettings(tx);
+        if (!checked || previous == null || next == null) {
+            return null;
+        }
+        GatewaySet after = GatewaySet.of(next, tx.nodes().values());
+        Optional<Node> removedManager = command instanceof RemoveNode removal
+                ? before.find(removal.node()).filter(Node::isManager)
+                : Optional.empty();
+        return GatewaySet.of(previous, before.nodeTable().byId().values())
+                .findRegression(after)
+                .map(reason -> MessageCode.GATEWAY_CHANGE_NEEDS_FORCE.with(reason, after.names(), next.port()))
+                .map(error -> removedManager
+                        .map(manager -> MessageCode.GATEWAY_REPLACEMENT_NEEDS_QUARANTINE.with(error, manager.name()))
+                        .orElse(error))
+                .orElse(null);
+    }
+
+    private static long countDevices(StateTransaction tx) {
+        return tx.nodes().values().stream().filter(Node::isDevice).count();
+    }
+
+    /** Stores an encrypted secret, if one is given. Returns a rejection if it could not be decrypted later. */
+    private static @Nullable CommandHandlerResult storeSecret(
+            StateTransaction tx, String name, @Nullable Bytes secret, int sealingGeneration) {
+        if (secret == null) {
+            return null;
+        }
+        if (sealingGeneration != tx.sealing.generation()) {
+            return rejected(name, Reason.SEALING_OUTDATED, MessageCode.SEALING_KEY_OUTDATED);
+        }
+        if (secret.length() == 0 || secret.length() > MAX_SEALED_BYTES) {
+            return rejected(name, Reason.INVALID, MessageCode.SEALED_KEY_LENGTH_INVALID, MAX_SEALED_BYTES);
+        }
+        tx.secrets = tx.secrets.plus(name, secret);
+        return null;
+    }
+
+    /**
+     * Stores the settings of the gateways that serve agentless clients. Also reserves the gateways' overlay addresses.
+     * Returns a rejection if an address is unavailable.
+     */
+    private static @Nullable CommandHandlerResult applyGatewaySettings(StateTransaction tx, GatewaySettings requested) {
+        GatewaySettings current = gatewaySettings(tx);
+        List<Address> currentAddresses = current == null ? List.of() : current.addresses();
+        List<Address> addresses = requested.addresses().isEmpty() ? currentAddresses : requested.addresses();
+        if (addresses.isEmpty()) {
+            Address unused = tx.addresses.nextUnused(tx.addresses.hasPool(true));
+            if (unused == null) {
+                return rejected(SUBJECT, Reason.POOL_EXHAUSTED, MessageCode.GATEWAY_ADDRESSES_EXHAUSTED);
+            }
+            addresses = List.of(unused);
+        }
+        currentAddresses.forEach(address -> tx.addresses = tx.addresses.unreserve(address));
+        for (Address address : addresses) {
+            if (isNetworkAddress(tx, address)) {
+                // Linux accepts it on an interface. It is never allocated, so it needs no reservation.
+                continue;
+            }
+            CommandHandlerResult result = AddressAllocationHandler.reserve(
+                    tx, new ReserveAddress(address, GatewaySettings.RESERVED_NAME));
+            if (result.isRejected()) {
+                return result;
+            }
+        }
+        tx.cluster = Objects.requireNonNull(tx.cluster)
+                .withGateways(new GatewaySettings(requested.key(), requested.host(), requested.port(), addresses));
+        return null;
+    }
+
+    private static boolean isNetworkAddress(StateTransaction tx, Address address) {
+        return tx.requireCluster().pools().stream()
+                .anyMatch(pool -> pool.address().equals(address));
+    }
+
+    static CommandHandlerResult add(StateTransaction tx, AddDevice command) {
+        return admit(tx, command, false);
+    }
+
+    static CommandHandlerResult admit(StateTransaction tx, AddDevice command, boolean imported) {
+        DeviceSpec device = command.device();
+        NodeId id = device.id();
+        NodePublicKeys keys = new NodePublicKeys(device.key(), device.key());
+        Token token = command.token() == null ? null : tx.tokens.get(command.token());
+        NodeName name = JoinHandler.nameOf(tx, id, device.name(), token);
+        // An import derives names from comments and numbers the duplicates, so no operator chose them.
+        NameOrigin origin = imported ? NameOrigin.NODE : NameGuard.originOf(token, name);
+        List<Address> addresses = new ArrayList<>(device.addresses());
+        CommandHandlerResult rejection = Stream.<Supplier<@Nullable CommandHandlerResult>>of(
+                        () -> validateToken(tx, command),
+                        () -> validate(tx, device),
+                        () -> command.ipv4Only() ? validateIpv4Only(tx, device) : null,
+                        () -> NameGuard.validateClaim(tx, id, name, origin, token),
+                        () -> JoinHandler.validate(tx, id, name, keys),
+                        () -> storeSecret(tx, pskSecretName(id), device.presharedKey(), command.sealingGeneration()),
+                        () -> addresses.isEmpty()
+                                ? JoinHandler.allocateAddresses(
+                                        tx, id, name, token, command.ipv4Only(), List.of(), addresses)
+                                : lease(tx, device))
+                .map(Supplier::get)
+                .filter(Objects::nonNull)
+                .findFirst()
+                .orElse(null);
+        if (rejection != null) {
+            return rejection;
+        }
+        JoinHandler.consumeToken(tx, token, id);
+        NodeOwner owner = NodeOwnerHandler.ownerFor(tx, token);
+        tx.addNode(new Node(
+                id,
+                name,
+                token == null ? device.tags() : token.tags(),
+                new Node.Enrollment(
+                        NodeRole.DEVICE,
+                        List.copyOf(addresses),
+                        command.token(),
+                        tx.time,
+                        false,
+                        null,
+                        device.ttl(),
+                        owner,
+                        token == null ? UserHandler.provenanceOfActor(tx, null) : null),
+                JoinHandler.initialStatus(tx, token, name),
+                new Node.KeyState(keys, null, null),
+                new Node.Connectivity(
+                        NodeEndpoints.NONE, null, NodeRoutingConfig.NONE.withGateway(initialGateway(tx)), false),
+                origin));
+        return device.routes().isEmpty()
+                ? accepted(id)
+                : SubnetRoutingHandler.approve(tx, new ApproveRoutes(id, device.routes(), device.sameSite()));
+    }
+
+    private static @Nullable CommandHandlerResult validateToken(
+            StateTransaction tx, AddDevice command) {
+        TokenId token = command.token();
+        DeviceSpec device = command.device();
+        boolean usesDefaults = device.routes().isEmpty() && device.addresses().isEmpty();
+        if (tx.actor.kind() == Actor.Kind.TOKEN
+                && !(usesDefaults && token != null && token.text().equals(tx.actor.id()))) {
+            return rejected(device.id(), Reason.NOT_ALLOWED, MessageCode.DEVICE_OPTIONS_NEED_OPERATOR);
+        }
+        return token == null ? null : TokenHandler.validate(tx, token, NodeRole.DEVICE);
+    }
+
+    private static @Nullable CommandHandlerResult validate(StateTransaction tx, DeviceSpec device) {
+        GatewaySettings settings = gatewaySettings(tx);
+        if (settings == null || initialGateway(tx) == null) {
+            return rejected(device.id(), Reason.INVALID, MessageCode.GATEWAY_MISSING);
+        }
+        if (settings.key().equals(device.key())) {
+            return rejected(device.id(), Reason.KEY_TAKEN, MessageCode.DEVICE_KEY_TAKEN);
+        }
+        if (tx.ownerOf(device.name()) != null && tx.actor.kind() != Actor.Kind.TOKEN) {
+            return rejected(device.id(), Reason.NAME_TAKEN, MessageCode.DEVICE_NAME_TAKEN, device.name());
+        }
+        if (countDevices(tx) >= ClusterLimits.MAX_DEVICES) {
+            return rejected(
+                    device.id(), Reason.LIMIT_REACHED, MessageCode.DEVICE_LIMIT_REACHED, ClusterLimits.MAX_DEVICES);
+        }
+        Message error = validateTtl(device.ttl());
+        error = error == null ? TokenHandler.validate(device.tags()) : error;
+        return error == null ? null : rejected(device.id(), Reason.INVALID, error);
+    }
+
+    private static @Nullable CommandHandlerResult validateIpv4Only(StateTransaction tx, DeviceSpec device) {
+        GatewaySettings settings = Objects.requireNonNull(gatewaySettings(tx));
+        if (settings.host().contains(":") || settings.addresses().stream().noneMatch(Address::isV4)) {
+            return rejected(device.id(), Reason.INVALID, MessageCode.GATEWAYS_NEED_IPV4);
+        }
+        return device.routes().stream().allMatch(Prefix::isV4)
+                ? null
+                : rejected(device.id(), Reason.INVALID, MessageCode.DEVICE_ROUTE_NEEDS_IPV6);
+    }
+
+    public static @Nullable Message validateTtl(@Nullable Duration ttl) {
+        return ttl != null && (ttl.toSeconds() < 1 || ttl.compareTo(ClusterLimits.MAX_DEVICE_TTL) > 0)
+                ? MessageCode.DEVICE_TTL_INVALID.with(ClusterLimits.MAX_DEVICE_TTL.toDays())
+                : null;
+    }
+
+    /**
+     * Assigns a new device the IP addresses listed in its spec. Returns a rejection if one is unavailable, otherwise
+     * null.
+     */
+    private static @Nullable CommandHandlerResult lease(StateTransaction tx, DeviceSpec device) {
+        for (Address address : device.addresses()) {
+            Message error = tx.addresses.checkAvailable(address, device.name(), null, tx.time);
+            if (error != null) {
+                return rejected(device.id(), Reason.ADDRESS_TAKEN, MessageCode.DEVICE_REJECTED, device.name(), error);
+            }
+            tx.addresses = tx.addresses.lease(address, device.id());
+        }
+        return null;
+    }
+
+    /**
+     * Returns the gateway node that a new agentless client will most likely connect to.
+     * This is the node whose address is in the gateway settings, or else the oldest gateway.
+     */
+    private static @Nullable NodeId initialGateway(StateTransaction tx) {
+        String host = Objects.requireNonNull(gatewaySettings(tx)).host();
+        return tx.nodes().values().stream()
+                .filter(node -> node.isActive() && node.isGateway())
+                .min(Comparator.comparing((Node node) -> node.endpoints().addresses().stream()
+                                .map(Address::toString)
+                                .noneMatch(host::equals))
+                        .thenComparing(Node::joined))
+                .map(Node::id)
+                .orElse(null);
+    }
+
+    static CommandHandlerResult move(StateTransaction tx, MoveDevices command) {
+        Node gateway = tx.nodes().get(command.gateway());
+        if (gateway == null || !gateway.isActive() || !gateway.isGateway()) {
+            return rejected(command.gateway(), Reason.NODE_WRONG_STATE, MessageCode.GATEWAY_NOT_ACTIVE);
+        }
+        for (NodeId id : command.devices()) {
+            Node device = tx.nodes().get(id);
+            if (device != null && device.isDevice()) {
+                tx.updateNode(device.withRouting(device.routing().withGateway(gateway.id())));
+            }
+        }
+        return accepted(
+                gateway.id(), MessageCode.DEVICES_MOVED, command.devices().size());
+    }
+}

@@ -1,0 +1,509 @@
+package io.wgfabric.core.internal.devices;
+
+import io.wgfabric.api.CommandRejectedException;
+import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.DeviceTunnelOptions;
+import io.wgfabric.api.internal.state.DnsSettings;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.api.node.AddDeviceRequest;
+import io.wgfabric.api.node.DeviceConfig;
+import io.wgfabric.api.node.GatewaySettings;
+import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.internal.audit.RejectedRequestAuditor;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.devices.DeviceCommands.AddDevice;
+import io.wgfabric.core.internal.devices.DeviceCommands.ImportServer;
+import io.wgfabric.core.internal.devices.DeviceCommands.SetGateways;
+import io.wgfabric.core.internal.devices.DeviceMessages.DeviceImportPreview;
+import io.wgfabric.core.internal.devices.DeviceMessages.DeviceImportRequest;
+import io.wgfabric.core.internal.devices.DeviceMessages.DeviceJoinRequest;
+import io.wgfabric.core.internal.devices.DeviceMessages.GatewayList;
+import io.wgfabric.core.internal.devices.DeviceMessages.ImportedPeer;
+import io.wgfabric.core.internal.devices.DeviceMessages.SetGatewaysRequest;
+import io.wgfabric.core.internal.keys.ClusterKeyring;
+import io.wgfabric.core.internal.nodes.NodeCommands.UpdateNode;
+import io.wgfabric.core.internal.presence.NodePresenceTracker;
+import io.wgfabric.core.internal.replica.DeterministicIdGenerator;
+import io.wgfabric.core.internal.replica.FabricStateReplica;
+import io.wgfabric.core.internal.routes.RouteCommands.AdvertiseRoutes;
+import io.wgfabric.protocol.internal.codec.Json;
+import io.wgfabric.protocol.internal.crypto.JoinTokenCodec;
+import io.wgfabric.protocol.internal.crypto.SecretCipher;
+import io.wgfabric.protocol.internal.wire.DeviceKey;
+import io.wgfabric.protocol.internal.wire.GatewayKeys;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.bouncycastle.math.ec.rfc7748.X25519;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Registers agentless WireGuard clients (devices). It also configures the gateway nodes that they connect to, and
+ * delivers keys to those gateways. Rejected requests fail with {@link CommandRejectedException}. Thread-safe.
+ */
+public final class DeviceService {
+    private final FabricStateReplica fabric;
+    private final ClusterKeyring keyring;
+    private final RejectedRequestAuditor rejections;
+    private final NodePresenceTracker presence;
+    private final Function<FabricStateView, Bytes> sealingKey;
+
+    public DeviceService(
+            FabricStateReplica fabric,
+            ClusterKeyring keyring,
+            RejectedRequestAuditor rejections,
+            NodePresenceTracker presence,
+            Function<FabricStateView, Bytes> sealingKey) {
+        this.fabric = fabric;
+        this.keyring = keyring;
+        this.rejections = rejections;
+        this.presence = presence;
+        this.sealingKey = sealingKey;
+    }
+
+    /**
+     * Adds an agentless WireGuard client (device) for an authenticated API caller. A retry with the same request ID and
+     * key returns the same device.
+     */
+    public CompletionStage<DeviceConfig> add(Actor actor, RequestId request, AddDeviceRequest spec, PublicKey key) {
+        return ensureGateways(Boolean.TRUE.equals(spec.useExitNode()))
+                .thenCompose(view -> admit(view, actor, request, null, spec, key));
+    }
+
+    /**
+     * Adds a plain WireGuard client to the cluster using a join token. Rejections are counted rather than written to
+     * the Raft log, because any client can cause them.
+     */
+    public CompletionStage<DeviceConfig> join(
+            DeviceJoinRequest join, RequestId request, PublicKey key, String remoteAddress) {
+        JoinTokenCodec.Verification verification = keyring.tokens().verify(join.token());
+        if (verification instanceof JoinTokenCodec.Verification.Invalid invalid) {
+            rejections.record("join", invalid.rejection().reason(), remoteAddress);
+            return CompletableFuture.failedStage(new CommandRejectedException(invalid.rejection()));
+        }
+        TokenId token =
+                ((JoinTokenCodec.Verification.Valid) verification).token().id();
+        Actor actor = new Actor(Actor.Kind.TOKEN, token.text(), remoteAddress);
+        return fabric.freshView().thenCompose(view -> admit(view, actor, request, token, join.device(), key));
+    }
+
+    /**
+     * Configures the managers as the default gateways for agentless clients. Does nothing if gateways have been
+     * configured before.
+     *
+     * @param exit whether to require that they are exit nodes
+     */
+    public CompletionStage<FabricStateView> ensureGateways(boolean exit) {
+        return fabric.freshView().thenCompose(view -> {
+            if (gatewaySettings(view) != null) {
+                return CompletableFuture.completedStage(view);
+            }
+            SetGateways initial =
+                    setGatewaysCommand(view, new SetGatewaysRequest(null, null, null, null, null));
+            requireExitNodes(
+                    exit,
+                    initial.nodes().stream()
+                            .flatMap(id -> view.node(id).stream())
+                            .toList());
+            return fabric.submit(Actor.system("devices"), new RequestId("gateways:" + UUID.randomUUID()), initial)
+                    .thenApply(outcome -> {
+                        // Another manager may have configured the gateways concurrently.
+                        if (gatewaySettings(fabric.view()) == null) {
+                            outcome.orThrow();
+                        }
+                        return fabric.view();
+                    });
+        });
+    }
+
+    private CompletionStage<DeviceConfig> admit(
+            FabricStateView view,
+            Actor actor,
+            RequestId request,
+            @Nullable TokenId token,
+            AddDeviceRequest spec,
+            PublicKey key) {
+        NodeId id = DeterministicIdGenerator.node(keyring.cluster(), actor.id(), request);
+        boolean exit = Boolean.TRUE.equals(spec.useExitNode());
+        boolean ipv4Only = Boolean.TRUE.equals(spec.ipv4Only());
+        if (view.node(id).isPresent()) {
+            return CompletableFuture.completedStage(config(view, id, key, exit, ipv4Only));
+        }
+        boolean usesPsk = view.cluster().orElseThrow().presharedKeys().enabled();
+        Bytes presharedKey = usesPsk ? Bytes.of(SecretCipher.generateKey()) : null;
+        DeviceSpec device = new DeviceSpec(
+                id,
+                spec.name(),
+                key,
+                List.of(),
+                new TreeSet<>(Objects.requireNonNullElse(spec.tags(), List.<String>of())),
+                Objects.requireNonNullElse(spec.routes(), List.of()),
+                Boolean.TRUE.equals(spec.sameSite()),
+                spec.ttlSeconds() == null ? null : Duration.ofSeconds(spec.ttlSeconds()),
+                seal(view, DeviceHandler.pskSecretName(id), presharedKey),
+                null);
+        int generation = view.sealingKeyState().generation();
+        Command command = new AddDevice(token, device, generation, ipv4Only);
+        // Keep the client's request ID out of the audit log: a retry with it returns the PSK.
+        RequestId derivedRequestId = new RequestId("device:" + id);
+        return fabric.dryRun(actor, derivedRequestId, command)
+                .thenCompose(dryRun -> {
+                    if (token != null && dryRun instanceof CommandOutcome.Rejected rejected) {
+                        rejections.record("join", rejected.rejection().reason(), actor.remoteAddress());
+                        throw new CommandRejectedException(rejected.rejection());
+                    }
+                    requireExitNodes(exit, gateways(view));
+                    return fabric.submitOnce(actor, derivedRequestId, latest -> command);
+                })
+                .thenApply(CommandOutcome::orThrow)
+                .thenApply(accepted -> config(fabric.view(), id, key, exit, ipv4Only));
+    }
+
+    private static void requireExitNodes(boolean exit, List<Node> gateways) {
+        for (Node node : gateways) {
+            if (exit && node.routing().approved().stream().noneMatch(subnet -> subnet.length() == 0)) {
+                throw invalid("the device connects through " + node.name() + ", which is not an exit node;"
+                        + " run 'fabric peer advertise-routes 0.0.0.0/0,::/0' on it and approve the routes");
+            }
+        }
+    }
+
+    private DeviceConfig config(FabricStateView view, NodeId id, PublicKey key, boolean exit, boolean ipv4Only) {
+        Node device = view.node(id)
+                .orElseThrow(() -> invalid("this device was removed from the cluster before its configuration"
+                        + " could be created; add the device again"));
+        if (!device.keys().main().equals(key)) {
+            throw FabricStateReplica.requestIdReused();
+        }
+        Cluster cluster = view.cluster().orElseThrow();
+        DeviceRoutes routes = exit ? DeviceRoutes.FULL_TUNNEL : splitTunnelRoutes(view, cluster, device);
+        if (ipv4Only) {
+            routes = routes.withoutIpv6();
+        }
+        return new DeviceConfig(
+                id,
+                device.name(),
+                device.addresses(),
+                cluster.dns().domain(),
+                Objects.requireNonNull(cluster.gateways()),
+                unseal(view, DeviceHandler.pskSecretName(id)),
+                routes.allowedIps(),
+                routes.warnings().isEmpty() ? null : routes.warnings(),
+                ipv4Only);
+    }
+
+    private static DeviceRoutes splitTunnelRoutes(FabricStateView view, Cluster cluster, Node device) {
+        return DeviceRoutes.splitTunnel(
+                cluster.pools(),
+                view.routers().stream()
+                        .flatMap(router -> router.routing().approved().stream())
+                        .toList(),
+                device.routing().approved(),
+                Objects.requireNonNull(cluster.gateways()).host(),
+                gateways(view).stream()
+                        .flatMap(gateway -> gateway.endpoints().addresses().stream())
+                        .toList());
+    }
+
+    /**
+     * Sets the gateway nodes for agentless WireGuard clients (devices). A retry with the same request ID makes no
+     * second key.
+     */
+    public CompletionStage<GatewayList> setGateways(Actor actor, RequestId request, SetGatewaysRequest spec) {
+        return updateGateways(actor, request, spec, view -> setGatewaysCommand(view, spec));
+    }
+
+    /**
+     * Imports the peers of an existing WireGuard server as agentless clients. Skips peers that are already imported.
+     */
+    public CompletionStage<GatewayList> importServer(Actor actor, RequestId request, DeviceImportRequest server) {
+        return updateGateways(actor, request, server, view -> importCommand(view, request, server));
+    }
+
+    /**
+     * Validates an import without changing anything. Assumes that the gateways advertise the routes, offer to be hubs,
+     * and have moved their own tunnels off the server's port.
+     */
+    public CompletionStage<DeviceImportPreview> previewImport(
+            Actor actor, RequestId request, DeviceImportRequest server) {
+        return fabric.freshView()
+                .thenApply(view -> rejectInvalid(() -> {
+                    ImportServer command = importCommand(view, request, server);
+                    List<Map.Entry<Actor, Command>> commands = new ArrayList<>();
+                    for (Node gateway : selectGateways(view, server.gateways())) {
+                        Set<Prefix> advertised = new TreeSet<>(gateway.routing().advertised());
+                        advertised.addAll(command.routes());
+                        if (!gateway.isManager()) {
+                            advertised.add(view.cluster().orElseThrow().pools().get(0));
+                        }
+                        Actor node = new Actor(
+                                gateway.isManager() ? Actor.Kind.MANAGER : Actor.Kind.PEER,
+                                gateway.id().text(),
+                                "");
+                        commands.add(Map.entry(
+                                node, new AdvertiseRoutes(gateway.id(), List.copyOf(advertised))));
+                        int port = command.settings().port();
+                        NodeEndpoints own = gateway.endpoints();
+                        if (own.usesPort(port)) {
+                            int other = port > 2 ? port - 2 : port + 1;
+                            var moved = new NodeEndpoints(own.addresses(), other, other + 1, null, own.fixed());
+                            commands.add(Map.entry(
+                                    node, new UpdateNode(gateway.id(), moved, gateway.services())));
+                        }
+                    }
+                    commands.add(Map.entry(actor, command));
+                    FabricStateView result = fabric.preview(commands);
+                    Map<PublicKey, Node> devices = devicesByKey(result);
+                    return new DeviceImportPreview(
+                            list(result),
+                            server.peers().stream()
+                                    .map(peer -> Objects.requireNonNull(devices.get(peer.publicKey()))
+                                            .name())
+                                    .toList());
+                }));
+    }
+
+    private ImportServer importCommand(
+            FabricStateView view, RequestId request, DeviceImportRequest server) {
+        List<Node> nodes = selectGateways(view, server.gateways());
+        requireExitNodes(server.requireExitNode(), nodes);
+        GatewaySettings current = gatewaySettings(view);
+        boolean repeated = current != null && current.key().equals(publicKey(server.privateKey()));
+        Map<PublicKey, Node> existing = repeated ? devicesByKey(view) : Map.of();
+        List<DeviceSpec> devices = new ArrayList<>();
+        for (ImportedPeer peer : server.peers()) {
+            Node device = existing.get(peer.publicKey());
+            if (device == null) {
+                devices.add(toDevice(view, request, peer));
+            } else if (!matches(view, device, peer)) {
+                throw invalid("device " + device.name() + " was imported with different settings;"
+                        + " run 'fabric device remove " + device.name() + "' and import again");
+            }
+        }
+        List<Prefix> pools = view.cluster().orElseThrow().pools();
+        return new ImportServer(
+                mergeSettings(view, server.gateways(), nodes, publicKey(server.privateKey()), server.addresses()),
+                nodes.stream().map(Node::id).toList(),
+                view.sealingKeyState().generation(),
+                sealer(view)
+                        .seal(
+                                DeviceHandler.GATEWAY_KEY_NAME,
+                                server.privateKey().toArray()),
+                server.pools().stream()
+                        .filter(pool -> pools.stream().noneMatch(other -> other.contains(pool)))
+                        .toList(),
+                Objects.requireNonNullElse(server.routes(), List.of()),
+                devices);
+    }
+
+    private static Map<PublicKey, Node> devicesByKey(FabricStateView view) {
+        return view.nodes().stream()
+                .filter(Node::isDevice)
+                .collect(Collectors.toMap(node -> node.keys().main(), node -> node));
+    }
+
+    private boolean matches(FabricStateView view, Node device, ImportedPeer peer) {
+        DeviceTunnelOptions before = Objects.requireNonNullElse(device.routing().tunnel(), DeviceTunnelOptions.DEFAULT);
+        DeviceTunnelOptions after = Objects.requireNonNullElse(peer.tunnel(), DeviceTunnelOptions.DEFAULT);
+        // Without a keepalive, the endpoint is usually one that SaveConfig has recorded, and changes often.
+        String endpoint = after.keepaliveSeconds() == 0 ? before.endpoint() : after.endpoint();
+        return before.equals(new DeviceTunnelOptions(endpoint, after.keepaliveSeconds(), after.mtu()))
+                && (peer.addresses().isEmpty() || Set.copyOf(peer.addresses()).equals(Set.copyOf(device.addresses())))
+                && Set.copyOf(peer.routes()).equals(Set.copyOf(device.routing().approved()))
+                && Objects.equals(peer.presharedKey(), unseal(view, DeviceHandler.pskSecretName(device.id())));
+    }
+
+    private DeviceSpec toDevice(FabricStateView view, RequestId request, ImportedPeer peer) {
+        NodeId id = DeterministicIdGenerator.node(
+                keyring.cluster(), peer.publicKey().toString(), request);
+        Bytes psk = seal(view, DeviceHandler.pskSecretName(id), peer.presharedKey());
+        // The subnets of one server may be nested in each other, but must not overlap those of the cluster's routers.
+        boolean sameSite = view.routers().stream()
+                .filter(router -> !router.isDevice())
+                .flatMap(router -> router.routing().approved().stream())
+                .noneMatch(
+                        subnet -> subnet.length() > 0 && peer.routes().stream().anyMatch(subnet::overlaps));
+        return new DeviceSpec(
+                id,
+                peer.name(),
+                peer.publicKey(),
+                peer.addresses(),
+                new TreeSet<>(),
+                peer.routes(),
+                sameSite,
+                null,
+                psk,
+                peer.tunnel());
+    }
+
+    private static <T> T rejectInvalid(Supplier<T> action) {
+        try {
+            return action.get();
+        } catch (IllegalArgumentException e) {
+            throw invalid(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private CompletionStage<GatewayList> updateGateways(
+            Actor actor, RequestId request, Record spec, Function<FabricStateView, Command> command) {
+        // Sealing is randomized, so a retry is identified by the request body rather than by the command.
+        Bytes hash = Bytes.sha256(request.text().getBytes(StandardCharsets.UTF_8), Json.write(spec));
+        return fabric.submitOnce(
+                        actor,
+                        new RequestId("gateways:" + hash.hex()),
+                        view -> rejectInvalid(() -> command.apply(view)))
+                .thenApply(CommandOutcome::orThrow)
+                .thenApply(accepted -> list(fabric.view()));
+    }
+
+    private SetGateways setGatewaysCommand(FabricStateView view, SetGatewaysRequest spec) {
+        GatewaySettings current = gatewaySettings(view);
+        List<Node> nodes = selectGateways(view, spec);
+        Bytes generatedKey = Bytes.of(SecretCipher.generateKey());
+        PublicKey retainedKey = current == null || Boolean.TRUE.equals(spec.newKey()) ? null : current.key();
+        PublicKey key = retainedKey == null ? publicKey(generatedKey) : retainedKey;
+        return new SetGateways(
+                mergeSettings(view, spec, nodes, key, List.of()),
+                nodes.stream().map(Node::id).toList(),
+                view.sealingKeyState().generation(),
+                retainedKey == null ? seal(view, DeviceHandler.GATEWAY_KEY_NAME, generatedKey) : null,
+                Boolean.TRUE.equals(spec.force()));
+    }
+
+    private List<Node> selectGateways(FabricStateView view, SetGatewaysRequest spec) {
+        List<String> names = spec.nodes();
+        if (names != null) {
+            return names.stream()
+                    .map(name -> (NodeId.isValid(name) ? view.node(new NodeId(name)) : view.node(new NodeName(name)))
+                            .orElseThrow(() -> invalid("gateway node not found; see 'fabric node list'")))
+                    .map(this::requireTunnel)
+                    .toList();
+        }
+        return gatewaySettings(view) != null
+                ? gateways(view)
+                : view.managers().stream()
+                        .filter(node -> node.isActive() && node.isHub() && presence.hasTunnel(node.id()))
+                        .sorted(Comparator.comparing(Node::joined))
+                        .toList();
+    }
+
+    private Node requireTunnel(Node gateway) {
+        if (!presence.hasTunnel(gateway.id())) {
+            throw invalid(
+                    "node " + gateway.name() + " runs without a tunnel, so it cannot be a gateway; choose another");
+        }
+        return gateway;
+    }
+
+    private static GatewaySettings mergeSettings(
+            FabricStateView view, SetGatewaysRequest spec, List<Node> nodes, PublicKey key, List<Address> addresses) {
+        GatewaySettings current = gatewaySettings(view);
+        String host = Optional.ofNullable(spec.host())
+                .or(() -> Optional.ofNullable(current).map(GatewaySettings::host))
+                .or(() -> nodes.stream()
+                        .flatMap(node -> node.endpoints().addresses().stream())
+                        .findFirst()
+                        .map(Address::toString))
+                .orElseThrow(() -> invalid("agentless devices have no gateway node to connect to;"
+                        + " set one with 'fabric device gateways NODE'"));
+        if (spec.host() != null && isOverlayHost(view.cluster().orElseThrow(), host)) {
+            throw invalid("devices cannot connect to " + host + ", which is inside the overlay;"
+                    + " specify a public address or name of the gateways");
+        }
+        int currentPort = current == null ? GatewaySettings.DEFAULT_PORT : current.port();
+        return new GatewaySettings(key, host, Objects.requireNonNullElse(spec.port(), currentPort), addresses);
+    }
+
+    private static boolean isOverlayHost(Cluster cluster, String host) {
+        try {
+            Address address = Address.parse(host);
+            return cluster.pools().stream().anyMatch(pool -> pool.contains(address));
+        } catch (IllegalArgumentException e) {
+            // A custom cluster domain may also exist in public DNS.
+            return host.endsWith("." + DnsSettings.DEFAULT.domain());
+        }
+    }
+
+    public static GatewayList list(FabricStateView view) {
+        return new GatewayList(gateways(view).stream().map(Node::name).sorted().toList(), gatewaySettings(view));
+    }
+
+    /**
+     * Returns the WireGuard keys that a gateway node needs. These are its private key and the PSKs of the agentless
+     * clients. Empty if the node is not a gateway.
+     *
+     * @throws io.wgfabric.protocol.internal.crypto.CryptoException if this manager cannot currently unseal the cluster's secrets
+     */
+    public Optional<GatewayKeys> keysFor(NodeId gateway) {
+        FabricStateView view = fabric.view();
+        return view.node(gateway)
+                .filter(node -> node.isActive() && node.isGateway())
+                .map(node -> new GatewayKeys(
+                        Objects.requireNonNull(unseal(view, DeviceHandler.GATEWAY_KEY_NAME)),
+                        Objects.requireNonNull(gatewaySettings(view)).port(),
+                        view.nodes().stream()
+                                .filter(Node::isDevice)
+                                .map(device -> new DeviceKey(
+                                        device.id(),
+                                        unseal(view, DeviceHandler.pskSecretName(device.id())),
+                                        device.routing().tunnel()))
+                                .toList()));
+    }
+
+    private static List<Node> gateways(FabricStateView view) {
+        return view.routers().stream().filter(Node::isGateway).toList();
+    }
+
+    private static @Nullable GatewaySettings gatewaySettings(FabricStateView view) {
+        return view.cluster().map(Cluster::gateways).orElse(null);
+    }
+
+    private static PublicKey publicKey(Bytes privateKey) {
+        byte[] point = new byte[PublicKey.BYTES];
+        X25519.generatePublicKey(privateKey.toArray(), 0, point, 0);
+        return PublicKey.of(point);
+    }
+
+    private @Nullable Bytes seal(FabricStateView view, String name, @Nullable Bytes secret) {
+        return secret == null ? null : sealer(view).seal(name, secret.toArray());
+    }
+
+    private @Nullable Bytes unseal(FabricStateView view, String name) {
+        return view.sealedSecret(name)
+                .map(ciphertext -> Bytes.of(sealer(view).unseal(name, ciphertext)))
+                .orElse(null);
+    }
+
+    private SecretCipher sealer(FabricStateView view) {
+        return new SecretCipher(sealingKey.apply(view).toArray());
+    }
+
+    private static CommandRejectedException invalid(String message) {
+        return new CommandRejectedException(new CommandRejection(CommandRejection.Reason.INVALID, message));
+    }
+}

@@ -1,0 +1,125 @@
+package io.wgfabric.core.internal.identity;
+
+import io.wgfabric.api.internal.state.JoinRule.StoredJoinRule;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.Operator;
+import io.wgfabric.api.internal.state.Token;
+import io.wgfabric.api.node.NodeOwner;
+import io.wgfabric.api.node.TagGrant;
+import io.wgfabric.api.security.AccessItem.Action;
+import io.wgfabric.api.security.AccessItem.Kind;
+import io.wgfabric.api.security.AccessItem;
+import io.wgfabric.api.security.Provenance;
+import io.wgfabric.core.internal.state.FabricState;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lists all that grants access and belongs to one user or operator credential, or was created by it. The state machine removes a user
+ * by this list, so the plan that an operator sees is what happens. Scans the whole state.
+ */
+public final class AccessInventory {
+    private final FabricState state;
+    private final String principal;
+    private final boolean keepInfrastructure;
+    private final List<AccessItem> items = new ArrayList<>();
+
+    private AccessInventory(FabricState state, String principal, boolean keepInfrastructure) {
+        this.state = state;
+        this.principal = principal;
+        this.keepInfrastructure = keepInfrastructure;
+    }
+
+    /**
+     * @param principal the ID of a user or an operator credential
+     * @param keepInfrastructure whether a removal would keep the join rules, and the nodes that the principal does not own
+     */
+    public static List<AccessItem> of(FabricState state, String principal, boolean keepInfrastructure, Instant now) {
+        var inventory = new AccessInventory(state, principal, keepInfrastructure);
+        state.nodes().values().forEach(inventory::addNode);
+        state.tokens().values().stream().filter(token -> token.isUsableAt(now)).forEach(inventory::addToken);
+        state.operators().values().forEach(inventory::addCredential);
+        state.access().joinRules().forEach(inventory::addRule);
+        state.access().tagGrants().forEach(inventory::addGrant);
+        return List.copyOf(inventory.items);
+    }
+
+    private boolean hasCreated(@Nullable Provenance provenance) {
+        return provenance != null && (provenance.users().contains(principal) || principal.equals(provenance.creator()));
+    }
+
+    private void addNode(Node node) {
+        Token token = node.token() == null ? null : state.tokens().get(node.token());
+        boolean owned = node.isOwnedBy(principal);
+        if (owned || hasCreated(token == null ? node.enrollment().provenance() : token.provenance())) {
+            // Quarantining managers could cost the cluster its quorum.
+            Action ifAdmitted = keepInfrastructure || node.isManager() ? Action.KEEP : Action.QUARANTINE;
+            Instant expires =
+                    Optional.ofNullable(node.owner()).map(NodeOwner::expires).orElse(node.expires());
+            items.add(new AccessItem(
+                    Kind.NODE,
+                    node.id().text(),
+                    node.name().text(),
+                    owned,
+                    null,
+                    expires,
+                    owned ? Action.REMOVE : ifAdmitted));
+        }
+    }
+
+    private void addToken(Token token) {
+        boolean owned = principal.equals(token.owner());
+        if (owned || hasCreated(token.provenance())) {
+            String id = token.id().text();
+            items.add(new AccessItem(
+                    Kind.TOKEN, id, id, owned, token.provenance().description(), token.expires(), Action.REMOVE));
+        }
+    }
+
+    /** Even the last admin credential is removed, because a manager can create a new one. */
+    private void addCredential(Operator operator) {
+        boolean owned = principal.equals(operator.owner());
+        Provenance provenance = Objects.requireNonNull(operator.provenance());
+        if (owned || hasCreated(provenance)) {
+            items.add(new AccessItem(
+                    Kind.CREDENTIAL,
+                    operator.id().text(),
+                    operator.name(),
+                    owned,
+                    provenance.description(),
+                    operator.expires(),
+                    Action.REMOVE));
+        }
+    }
+
+    private void addRule(StoredJoinRule stored) {
+        if (hasCreated(stored.provenance())) {
+            String name = stored.rule().name();
+            items.add(new AccessItem(
+                    Kind.JOIN_RULE,
+                    name,
+                    name,
+                    false,
+                    stored.rule().issuer(),
+                    null,
+                    keepInfrastructure ? Action.KEEP : Action.REMOVE));
+        }
+    }
+
+    private void addGrant(TagGrant grant) {
+        if (hasCreated(grant.provenance())) {
+            items.add(new AccessItem(
+                    Kind.TAG,
+                    grant.node().text(),
+                    grant.tag(),
+                    false,
+                    grant.provenance().description(),
+                    grant.expires(),
+                    Action.REMOVE));
+        }
+    }
+}

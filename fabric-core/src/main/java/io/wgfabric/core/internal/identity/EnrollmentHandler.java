@@ -1,0 +1,213 @@
+package io.wgfabric.core.internal.identity;
+
+import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
+import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
+
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.state.JoinRule.StoredJoinRule;
+import io.wgfabric.api.internal.state.JoinRule;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.Token;
+import io.wgfabric.api.security.Provenance;
+import io.wgfabric.core.internal.command.Event;
+import io.wgfabric.core.internal.identity.IdentityCommands.AdmitWorkload;
+import io.wgfabric.core.internal.identity.IdentityCommands.EnrollNode;
+import io.wgfabric.core.internal.identity.IdentityCommands.SetJoinRules;
+import io.wgfabric.core.internal.state.CommandHandlerResult;
+import io.wgfabric.core.internal.state.StateTransaction;
+import io.wgfabric.core.internal.tokens.TokenHandler;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.SortedSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.pcollections.TreePSet;
+
+/** Handles the join rules, and the commands that give a verified workload or user a single-use join token. */
+public final class EnrollmentHandler {
+    private static final String SUBJECT = "join-rules";
+
+    private EnrollmentHandler() {}
+
+    static CommandHandlerResult setJoinRules(StateTransaction tx, SetJoinRules command) {
+        List<String> names =
+                command.rules().stream().map(JoinRule::name).distinct().toList();
+        if (names.size() < command.rules().size() || names.size() > ClusterLimits.MAX_JOIN_RULES) {
+            return rejected(SUBJECT, Reason.INVALID, MessageCode.JOIN_RULES_INVALID, ClusterLimits.MAX_JOIN_RULES);
+        }
+        List<StoredJoinRule> previous = tx.access.joinRules();
+        List<StoredJoinRule> rules = new ArrayList<>();
+        for (JoinRule rule : command.rules()) {
+            Message error = TokenHandler.validate(rule.tags());
+            if (error != null) {
+                return rejected(SUBJECT, Reason.INVALID, error);
+            }
+            rules.add(previous.stream()
+                    .filter(stored -> stored.rule().equals(rule))
+                    .findFirst()
+                    .orElseGet(() -> new StoredJoinRule(rule, UserHandler.provenanceOfActor(tx, null))));
+        }
+        // A token must not outlast the rule that justified it.
+        previous.stream()
+                .filter(stored -> !rules.contains(stored))
+                .flatMap(stored -> tokensOf(tx, creatorOf(stored.rule())))
+                .filter(token -> token.isUsableAt(tx.time))
+                .forEach(token -> TokenHandler.markRevoked(tx, token));
+        tx.access = tx.access.withJoinRules(rules);
+        tx.events.add(new Event.JoinRulesSet());
+        return accepted(SUBJECT);
+    }
+
+    private static String creatorOf(JoinRule rule) {
+        return "join-rule:" + rule.name();
+    }
+
+    private static Stream<Token> tokensOf(StateTransaction tx, String creator) {
+        return tx.tokens.values().stream()
+                .filter(token ->
+                        token.isExchanged() && token.provenance().creator().equals(creator));
+    }
+
+    static CommandHandlerResult admitWorkload(StateTransaction tx, AdmitWorkload command) {
+        TokenId id = command.token();
+        StoredJoinRule stored = tx.access.joinRules().stream()
+                .filter(each -> each.rule().name().equals(command.rule())
+                        && each.provenance().created().equals(command.ruleVersion()))
+                .findFirst()
+                .orElse(null);
+        if (stored == null) {
+            return rejected(id, Reason.NOT_ALLOWED, MessageCode.JOIN_RULE_CHANGED, command.rule());
+        }
+        if (!tx.time.isBefore(command.expires())
+                || tx.time.plus(ClusterLimits.MAX_TOKEN_TTL).isBefore(command.expires())) {
+            return rejected(
+                    id, Reason.TOKEN_EXPIRED, MessageCode.JWT_LIFETIME_INVALID, ClusterLimits.MAX_TOKEN_TTL.toDays());
+        }
+        if (tx.tokens.containsKey(id)) {
+            return rejected(id, Reason.TOKEN_USED_UP, MessageCode.JWT_REPLAYED);
+        }
+        JoinRule rule = stored.rule();
+        deleteExpiredTokens(tx);
+        long unusedOfSubject = tokensOf(tx, creatorOf(rule))
+                .filter(token -> token.used() == 0
+                        && command.subject().equals(token.provenance().description()))
+                .count();
+        if (unusedOfSubject >= ClusterLimits.MAX_UNUSED_JWTS_PER_SUBJECT) {
+            return rejected(id, Reason.LIMIT_REACHED, MessageCode.JWT_SUBJECT_LIMIT_REACHED, unusedOfSubject);
+        }
+        if (tokensOf(tx, creatorOf(rule)).count() >= ClusterLimits.MAX_JWTS_PER_RULE) {
+            return rejected(
+                    id,
+                    Reason.LIMIT_REACHED,
+                    MessageCode.JOIN_RULE_LIMIT_REACHED,
+                    rule.name(),
+                    ClusterLimits.MAX_JWTS_PER_RULE);
+        }
+        var used = new StoredJoinRule(rule, stored.provenance().withLastUsed(tx.time));
+        tx.access = tx.access.withJoinRules(tx.access.joinRules().stream()
+                .map(each -> each.equals(stored) ? used : each)
+                .toList());
+        var provenance = new Provenance(
+                creatorOf(rule), creatorOf(rule), stored.provenance().users(), null, tx.time, command.subject(), null);
+        CommandHandlerResult quarantined = validateWorkload(tx, id, provenance);
+        if (quarantined != null) {
+            return quarantined;
+        }
+        addToken(tx, id, NodeRole.PEER, command.expires(), rule.tags(), null, provenance);
+        return accepted(id, MessageCode.JWT_ACCEPTED, rule.name(), command.subject());
+    }
+
+    /** Returns a rejection if a node with the same subject is quarantined, because it could get a new JWT. */
+    public static @Nullable CommandHandlerResult validateWorkload(StateTransaction tx, TokenId id, Provenance workload) {
+        boolean isQuarantined = tx.tokens.values().stream()
+                .filter(token -> token.origin() == Token.Origin.JOIN_RULE)
+                .filter(token -> Objects.equals(token.provenance().description(), workload.description()))
+                .flatMap(token -> token.nodes().stream())
+                .flatMap(node -> Stream.ofNullable(tx.nodes().get(node)))
+                .anyMatch(Node::isQuarantined);
+        return isQuarantined
+                ? rejected(
+                        id,
+                        Reason.NOT_ALLOWED,
+                        MessageCode.WORKLOAD_HAS_QUARANTINED_NODE,
+                        String.valueOf(workload.description()))
+                : null;
+    }
+
+    static CommandHandlerResult enrollNode(StateTransaction tx, EnrollNode command) {
+        TokenId id = command.token();
+        String user = tx.actor.id();
+        CommandHandlerResult rejection = NodeOwnerHandler.validateNewNode(tx, id, user);
+        if (rejection != null) {
+            return rejection;
+        }
+        if (command.role() == NodeRole.MGMT) {
+            return rejected(id, Reason.INVALID, MessageCode.OWNER_INVALID);
+        }
+        if (tx.tokens.containsKey(id)) {
+            return rejected(id, Reason.TOKEN_EXISTS, MessageCode.TOKEN_ID_TAKEN);
+        }
+        deleteExpiredTokens(tx);
+        if (tokensOf(tx, user).filter(token -> token.isUsableAt(tx.time)).count()
+                >= ClusterLimits.MAX_OPEN_ENROLLMENTS) {
+            return rejected(
+                    id,
+                    Reason.LIMIT_REACHED,
+                    MessageCode.USER_ENROLLMENT_LIMIT_REACHED,
+                    ClusterLimits.MAX_OPEN_ENROLLMENTS,
+                    ClusterLimits.ENROLLMENT_TTL.toMinutes());
+        }
+        Instant expires = tx.time.plus(ClusterLimits.ENROLLMENT_TTL).truncatedTo(ChronoUnit.SECONDS);
+        addToken(tx, id, command.role(), expires, TreePSet.empty(), user, UserHandler.provenanceOfActor(tx, null));
+        return accepted(id);
+    }
+
+    /** A used token stays until it expires, because it is the record by which a replay is refused. */
+    private static void deleteExpiredTokens(StateTransaction tx) {
+        tx.tokens = tx.tokens.minusAll(tx.tokens.values().stream()
+                .filter(token -> token.isExchanged() && token.nodes().isEmpty() && !tx.time.isBefore(token.expires()))
+                .map(Token::id)
+                .toList());
+    }
+
+    private static void addToken(
+            StateTransaction tx,
+            TokenId id,
+            NodeRole role,
+            Instant expires,
+            SortedSet<String> tags,
+            @Nullable String owner,
+            Provenance provenance) {
+        boolean isWorkload = owner == null;
+        tx.tokens = tx.tokens.plus(
+                id,
+                new Token(
+                        id,
+                        role,
+                        tx.time,
+                        tx.time.truncatedTo(ChronoUnit.SECONDS),
+                        expires,
+                        /* uses= */ 1,
+                        /* used= */ 0,
+                        tags,
+                        null,
+                        /* ephemeral= */ isWorkload,
+                        null,
+                        TreePSet.empty(),
+                        /* needsApproval= */ false,
+                        null,
+                        null,
+                        owner,
+                        isWorkload ? Token.Origin.JOIN_RULE : Token.Origin.SIGN_IN,
+                        provenance));
+        tx.events.add(new Event.TokenCreated(id));
+    }
+}

@@ -1,0 +1,84 @@
+package io.wgfabric.core.internal.identity;
+
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.JoinRule.StoredJoinRule;
+import io.wgfabric.api.internal.state.Token;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.identity.IdentityCommands.AdmitWorkload;
+import io.wgfabric.core.internal.identity.IdentityCommands.EnrollNode;
+import io.wgfabric.core.internal.keys.ClusterKeyring;
+import io.wgfabric.core.internal.replica.DeterministicIdGenerator;
+import io.wgfabric.core.internal.replica.FabricStateReplica;
+import io.wgfabric.core.internal.replica.RequestExecutor;
+import io.wgfabric.core.internal.tokens.DefaultTokenIssuer;
+import java.time.Instant;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/** Issues single-use join tokens to the workloads and users whose identity the caller has verified. Thread-safe. */
+public final class EnrollmentService {
+    private final FabricStateReplica fabric;
+    private final ClusterKeyring keyring;
+
+    public EnrollmentService(FabricStateReplica fabric, ClusterKeyring keyring) {
+        this.fabric = fabric;
+        this.keyring = keyring;
+    }
+
+    /**
+     * Returns the join token for a JWT. The same JWT yields the same token until a node has used it, so a retry is safe. A
+     * rejection does not reach the Raft log, because anyone who has seen the JWT can cause one.
+     *
+     * @param jwtHash the hash of the JWT's signed part. A signature can be altered without becoming invalid
+     */
+    public CompletionStage<String> admitWorkload(
+            StoredJoinRule rule, Bytes jwtHash, String subject, Instant expires, String remoteAddress) {
+        Actor actor = new Actor(Actor.Kind.SYSTEM, "join-rules", remoteAddress);
+        TokenId id = DeterministicIdGenerator.token(keyring.cluster(), actor.id(), new RequestId(jwtHash.hex()));
+        var request = new RequestId("workload:" + UUID.randomUUID());
+        var command = new AdmitWorkload(
+                id, rule.rule().name(), rule.provenance().created(), subject, expires);
+        return fabric.dryRun(actor, request, command)
+                .thenCompose(outcome -> outcome instanceof CommandOutcome.Accepted
+                        ? fabric.submit(actor, request, command)
+                        : CompletableFuture.completedStage(outcome))
+                .thenApplyAsync(
+                        outcome -> {
+                            boolean isUnused = fabric.view()
+                                    .token(id)
+                                    .filter(token ->
+                                            token.origin() == Token.Origin.JOIN_RULE && token.isUsableAt(fabric.time()))
+                                    .isPresent();
+                            if (!isUnused) {
+                                outcome.orThrow();
+                            }
+                            return sign(id);
+                        },
+                        fabric.workers());
+    }
+
+    /** Returns a join token for a device that the user will own. */
+    public CompletionStage<String> enrollDevice(Actor user, RequestId request) {
+        TokenId id = DeterministicIdGenerator.token(keyring.cluster(), user.id(), request);
+        return fabric.submit(user, request, new EnrollNode(id, NodeRole.DEVICE))
+                .thenApply(CommandOutcome::orThrow)
+                .thenApplyAsync(accepted -> sign(id), fabric.workers());
+    }
+
+    /** Returns the secret text of a token that was created in an exchange. */
+    public String sign(TokenId id) {
+        FabricStateView view = fabric.view();
+        Token token = view.token(id)
+                .filter(Token::isExchanged)
+                .orElseThrow(() ->
+                        RequestExecutor.rejection(Reason.TOKEN_EXPIRED, "this enrollment has expired; start again"));
+        return DefaultTokenIssuer.sign(keyring, view, token);
+    }
+}

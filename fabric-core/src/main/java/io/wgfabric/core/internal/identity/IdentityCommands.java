@@ -1,0 +1,376 @@
+package io.wgfabric.core.internal.identity;
+
+import static io.wgfabric.core.internal.state.CommandDefinition.define;
+import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.admins;
+import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.anyRole;
+import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.operators;
+import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.system;
+
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.state.IdentityProvider;
+import io.wgfabric.api.internal.state.JoinRule;
+import io.wgfabric.api.internal.state.Operator;
+import io.wgfabric.api.internal.state.OperatorId;
+import io.wgfabric.api.internal.state.ProviderAccount;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.state.CommandDefinition;
+import io.wgfabric.core.internal.state.CommandHandlerResult;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import org.jspecify.annotations.Nullable;
+
+/** The commands for users, credentials and sign-ins. */
+public final class IdentityCommands {
+public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
+define(
+                    "create-operator/1",
+                    CreateOperator.class,
+                    c -> admins(c.operator().id()).allowingManagers(),
+                    OperatorCredentialHandler::create),
+define(
+                    "revoke-operator/1",
+                    RevokeOperator.class,
+                    c -> admins(c.operator()),
+                    OperatorCredentialHandler::revoke),
+define(
+                    "record-credential-use/1",
+                    RecordCredentialUse.class,
+                    c -> system(c.operator()),
+                    OperatorCredentialHandler::recordUse),
+define(
+                    "open-session/1",
+                    OpenSession.class,
+                    c -> anyRole("web-ui"),
+                    (tx, c) -> CommandHandlerResult.accepted("web-ui")),
+define(
+                    "set-identity-provider/1",
+                    SetIdentityProvider.class,
+                    c -> admins("identity-provider"),
+                    OperatorCredentialHandler::setProvider),
+define(
+                    "set-identity-provider-with-secret/1",
+                    SetIdentityProviderWithSecret.class,
+                    c -> admins("identity-provider"),
+                    OperatorCredentialHandler::setProviderWithSecret),
+define(
+                    "set-join-rules/1",
+                    SetJoinRules.class,
+                    c -> admins("join-rules"),
+                    EnrollmentHandler::setJoinRules),
+define(
+                    "admit-workload/1",
+                    AdmitWorkload.class,
+                    c -> system(c.token()),
+                    EnrollmentHandler::admitWorkload),
+define(
+                    "enroll-node/1",
+                    EnrollNode.class,
+                    c -> system(c.token()),
+                    EnrollmentHandler::enrollNode),
+define("sign-in-user/1", SignInUser.class, c -> system(c.user()), UserHandler::signIn),
+define(
+                    "renew-sign-in/1",
+                    RenewSignIn.class,
+                    c -> system(c.node()),
+                    NodeOwnerHandler::renewSignIn),
+define(
+                    "expire-sign-in/1",
+                    ExpireSignIn.class,
+                    c -> system(c.node()),
+                    NodeOwnerHandler::expireSignIn),
+define("recheck-users/1", RecheckUsers.class, c -> system("users"), UserHandler::recheck),
+define("suspend-user/1", SuspendUser.class, c -> admins(c.user()), UserHandler::suspend),
+define("resume-user/1", ResumeUser.class, c -> admins(c.user()), UserHandler::resume),
+define("link-user/1", LinkUser.class, c -> admins(c.user()), UserHandler::link),
+define("remove-user/1", RemoveUser.class, c -> admins(c.user()), UserHandler::remove),
+define("restore-user/1", RestoreUser.class, c -> admins(c.user()), UserHandler::restore),
+define("rename-user/1", RenameUser.class, c -> admins(c.user()), UserHandler::rename),
+define("set-user-groups/1", SetUserGroups.class, c -> operators(c.user()), UserHandler::setGroups),
+// An operator could otherwise give a node of their own the access of any user.
+            define("set-node-owner/1", SetNodeOwner.class, c -> admins(c.node()), NodeOwnerHandler::setOwner),
+define(
+                    "set-node-expiry/1",
+                    SetNodeExpiry.class,
+                    c -> operators(c.node()),
+                    NodeOwnerHandler::setExpiry));
+
+private IdentityCommands() {}
+
+
+    /**
+     * Adds an operator credential with a unique ID and name. Managers store only a hash of its secret, which the caller
+     * generates.
+     *
+     * @param operator the credential; its owner, expiry and provenance are ignored
+     * @param owner the name or ID of the user who will hold it; an unknown name creates a local user
+     * @param ttl null for no expiry
+     */
+    public record CreateOperator(
+            Operator operator,
+            @Nullable String owner,
+            @Nullable Duration ttl,
+            @Nullable String description) implements Command {
+        public CreateOperator {
+            Objects.requireNonNull(operator);
+        }
+
+        public CreateOperator(Operator operator) {
+            this(operator, null, null, null);
+        }
+    }
+
+
+    /** Deletes an operator, which invalidates its credential. Rejected for the last admin. */
+    public record RevokeOperator(OperatorId operator) implements Command {
+        public RevokeOperator {
+            Objects.requireNonNull(operator);
+        }
+    }
+
+
+    /** Records that an operator credential was used for a request that changed nothing. */
+    public record RecordCredentialUse(OperatorId operator, Instant time) implements Command {
+        public RecordCredentialUse {
+            Objects.requireNonNull(operator);
+            Objects.requireNonNull(time);
+        }
+    }
+
+
+    /** Adds an audit entry for a web UI session that the acting operator credential has opened. */
+    public record OpenSession() implements Command {}
+
+
+    /**
+     * Sets the OpenID Connect provider through which users sign in. Null disables sign-in and ends all sessions. A
+     * confidential client keeps its stored secret, and is rejected if it has none; set one through the REST API.
+     */
+    public record SetIdentityProvider(@Nullable IdentityProvider provider) implements Command {}
+
+
+    /**
+     * Sets the identity provider together with a new client secret.
+     *
+     * @param secretId a random number, so that a concurrent rotation of the sealing key notices the replacement
+     * @param sealingGeneration the generation of the sealing key that encrypts the secret
+     */
+    public record SetIdentityProviderWithSecret(IdentityProvider provider, long secretId, Bytes secret, int sealingGeneration)
+            implements Command {
+        private static final String PREFIX = "oidc-client-";
+
+        public SetIdentityProviderWithSecret {
+            Objects.requireNonNull(provider.clientAuthMethod());
+            Objects.requireNonNull(secret);
+        }
+
+        /** Returns the name under which a client secret is stored. */
+        public static String secretName(long secretId) {
+            return PREFIX + Long.toHexString(secretId);
+        }
+
+        /** Returns the name of the client secret among the cluster's secrets. There is at most one. */
+        public static Optional<String> findSecret(SortedMap<String, Bytes> secrets) {
+            return secrets.tailMap(PREFIX).keySet().stream().findFirst().filter(name -> name.startsWith(PREFIX));
+        }
+    }
+
+
+    /** Replaces the join rules. The nodes that a rule has admitted stay. */
+    public record SetJoinRules(List<JoinRule> rules) implements Command {
+        public SetJoinRules {
+            rules = List.copyOf(rules);
+        }
+    }
+
+
+    /**
+     * Creates the single-use token of a workload whose JWT a manager has verified.
+     *
+     * @param token derived from the JWT, so that a replay finds the used token
+     * @param ruleVersion when the rule that the manager checked was stored
+     * @param expires when the JWT expires
+     */
+    public record AdmitWorkload(TokenId token, String rule, Instant ruleVersion, String subject, Instant expires)
+            implements Command {
+        public AdmitWorkload {
+            Objects.requireNonNull(token);
+            Objects.requireNonNull(rule);
+            Objects.requireNonNull(ruleVersion);
+            Objects.requireNonNull(subject);
+            Objects.requireNonNull(expires);
+        }
+    }
+
+
+    /** Creates a single-use token for a peer or device that the acting user will own. */
+    public record EnrollNode(TokenId token, NodeRole role) implements Command {
+        public EnrollNode {
+            Objects.requireNonNull(token);
+            Objects.requireNonNull(role);
+        }
+    }
+
+
+    /**
+     * Records that the acting user has signed in: to the web UI, to the CLI or for a node.
+     *
+     * @param refreshToken encrypted; null if the provider has issued none
+     * @param nameVerified whether the provider vouches for the actor's name
+     */
+    public record SignInUser(
+            String user, SortedSet<String> groups, @Nullable Bytes refreshToken, boolean nameVerified)
+            implements Command {
+        public SignInUser {
+            Objects.requireNonNull(user);
+            Objects.requireNonNull(groups);
+        }
+    }
+
+
+    /** Restarts the lifetime of a node that the acting user owns. */
+    public record RenewSignIn(NodeId node) implements Command {
+        public RenewSignIn {
+            Objects.requireNonNull(node);
+        }
+    }
+
+
+    /** Ends the access of a node whose owner's sign-in has expired. Rejected if it has been renewed. */
+    public record ExpireSignIn(NodeId node) implements Command {
+        public ExpireSignIn {
+            Objects.requireNonNull(node);
+        }
+    }
+
+
+    /**
+     * The result of checking a user at the identity provider.
+     *
+     * @param signIn the revision of the sign-in that was checked
+     * @param groups the user's groups; null if they are unchanged or unknown
+     * @param refreshToken the encrypted token that replaces the previous one; null if that stays valid
+     */
+    public record UserCheck(
+            String user,
+            Revision signIn,
+            ProviderAccount.CheckResult result,
+            @Nullable SortedSet<String> groups,
+            @Nullable Bytes refreshToken) {
+        public UserCheck {
+            Objects.requireNonNull(user);
+            Objects.requireNonNull(signIn);
+            Objects.requireNonNull(result);
+        }
+    }
+
+
+    /** Records the results of checks. Those of replaced sign-ins are ignored. */
+    public record RecheckUsers(List<UserCheck> checks) implements Command {
+        public RecheckUsers {
+            checks = List.copyOf(checks);
+        }
+    }
+
+
+    /** Ends all access of a user, who is given by ID, until {@link ResumeUser}. Deletes nothing. */
+    public record SuspendUser(String user, String reason) implements Command {
+        public SuspendUser {
+            Objects.requireNonNull(user);
+            Objects.requireNonNull(reason);
+        }
+    }
+
+
+    /** Ends the suspension of a user, who is given by ID. */
+    public record ResumeUser(String user) implements Command {
+        public ResumeUser {
+            Objects.requireNonNull(user);
+        }
+    }
+
+
+    /**
+     * Moves a user, who is given by ID or approved name, to another account. If that account has signed in already, the
+     * two users become one with the first one's name. The user's ID changes.
+     */
+    public record LinkUser(String user, String issuer, String subject) implements Command {
+        public LinkUser {
+            Objects.requireNonNull(user);
+            Objects.requireNonNull(issuer);
+            Objects.requireNonNull(subject);
+        }
+    }
+
+
+    /**
+     * Ends all access that a user owns or has created, and keeps the user from signing in.
+     *
+     * @param user the user's ID
+     * @param keepInfrastructure whether to keep the user's join rules, and the nodes that the user admitted but does not own
+     */
+    public record RemoveUser(String user, boolean keepInfrastructure) implements Command {
+        public RemoveUser {
+            Objects.requireNonNull(user);
+        }
+    }
+
+
+    /** Lets a removed user, given by ID, sign in and own nodes again. Nothing that the removal has ended comes back. */
+    public record RestoreUser(String user) implements Command {
+        public RestoreUser {
+            Objects.requireNonNull(user);
+        }
+    }
+
+
+    /** Changes and approves the name by which the access policy selects a user, who is given by ID. */
+    public record RenameUser(String user, String name) implements Command {
+        public RenameUser {
+            Objects.requireNonNull(user);
+            Objects.requireNonNull(name);
+        }
+    }
+
+
+    /** Replaces the groups of a local user, who is given by ID. */
+    public record SetUserGroups(String user, SortedSet<String> groups) implements Command {
+        public SetUserGroups {
+            Objects.requireNonNull(user);
+            Objects.requireNonNull(groups);
+        }
+    }
+
+
+    /**
+     * Gives a peer or device another owner, and restarts its sign-in.
+     *
+     * @param owner the ID or approved name of a user; null for no owner
+     */
+    public record SetNodeOwner(NodeId node, @Nullable String owner) implements Command {
+        public SetNodeOwner {
+            Objects.requireNonNull(node);
+        }
+    }
+
+
+    /**
+     * Extends or ends the sign-in of a user's node.
+     *
+     * @param ttl the lifetime from now on, from zero to the expiry in the sign-in settings
+     */
+    public record SetNodeExpiry(NodeId node, Duration ttl) implements Command {
+        public SetNodeExpiry {
+            Objects.requireNonNull(node);
+            Objects.requireNonNull(ttl);
+        }
+    }
+}

@@ -1,0 +1,164 @@
+package io.wgfabric.core.internal.identity;
+
+import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
+import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
+
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.state.IdentityProvider;
+import io.wgfabric.api.internal.state.Operator;
+import io.wgfabric.api.internal.state.OperatorId;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.OperatorRole;
+import io.wgfabric.api.security.Provenance;
+import io.wgfabric.core.internal.command.Event;
+import io.wgfabric.core.internal.identity.IdentityCommands.CreateOperator;
+import io.wgfabric.core.internal.identity.IdentityCommands.RecordCredentialUse;
+import io.wgfabric.core.internal.identity.IdentityCommands.RevokeOperator;
+import io.wgfabric.core.internal.identity.IdentityCommands.SetIdentityProvider;
+import io.wgfabric.core.internal.identity.IdentityCommands.SetIdentityProviderWithSecret;
+import io.wgfabric.core.internal.keys.SealingKeyHandler;
+import io.wgfabric.core.internal.state.CommandHandlerResult;
+import io.wgfabric.core.internal.state.StateTransaction;
+import io.wgfabric.core.internal.tokens.TokenHandler;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Handles the commands for operators (API credentials) and the identity provider. One admin must always remain. */
+public final class OperatorCredentialHandler {
+    private OperatorCredentialHandler() {}
+
+    static CommandHandlerResult create(StateTransaction tx, CreateOperator command) {
+        Operator operator = command.operator();
+        if (!operator.name().chars().allMatch(c -> c > ' ' && c < 0x7f)) {
+            return rejected(
+                    operator.id(), Reason.INVALID, MessageCode.OPERATOR_NAME_INVALID, ClusterLimits.MAX_TAG_LENGTH);
+        }
+        if (tx.operators.containsKey(operator.id())) {
+            return rejected(operator.id(), Reason.OPERATOR_EXISTS, MessageCode.OPERATOR_ID_TAKEN);
+        }
+        if (tx.operators.values().stream().anyMatch(other -> other.name().equals(operator.name()))) {
+            return rejected(operator.id(), Reason.OPERATOR_EXISTS, MessageCode.OPERATOR_NAME_TAKEN, operator.name());
+        }
+        if (tx.operators.size() >= ClusterLimits.MAX_OPERATORS) {
+            return rejected(
+                    operator.id(),
+                    Reason.LIMIT_REACHED,
+                    MessageCode.OPERATOR_LIMIT_REACHED,
+                    ClusterLimits.MAX_OPERATORS);
+        }
+        Message error = validateLimits(command);
+        if (error != null) {
+            return rejected(operator.id(), Reason.INVALID, error);
+        }
+        Provenance provenance = UserHandler.provenanceOfActor(tx, command.description());
+        if (provenance.users().size() >= ClusterLimits.MAX_CREDENTIAL_CHAIN) {
+            return rejected(operator.id(), Reason.LIMIT_REACHED, MessageCode.CREDENTIAL_CHAIN_TOO_LONG);
+        }
+        CommandHandlerResult owner = command.owner() == null ? null : UserHandler.resolveOwner(tx, command.owner());
+        if (owner != null && owner.isRejected()) {
+            return owner;
+        }
+        tx.operators = tx.operators.plus(
+                operator.id(),
+                operator.withOwner(owner == null ? null : owner.subject())
+                        .withExpiry(command.ttl() == null ? null : tx.time.plus(command.ttl()))
+                        .withProvenance(provenance));
+        tx.events.add(new Event.OperatorCreated(operator.id()));
+        return accepted(operator.id());
+    }
+
+    private static @Nullable Message validateLimits(CreateOperator command) {
+        Set<String> tags = command.operator().tags();
+        if (tags != null && (tags.isEmpty() || command.operator().role() != OperatorRole.OPERATOR)) {
+            return MessageCode.CREDENTIAL_TAGS_INVALID.with();
+        }
+        Message error = tags == null ? null : TokenHandler.validate(tags);
+        return error != null ? error : TokenHandler.validateGrant(command.ttl(), command.description());
+    }
+
+    /** Returns the credential with which the current command was submitted, if any. */
+    public static @Nullable Operator ofActor(StateTransaction tx) {
+        return tx.actor.kind() == Actor.Kind.OPERATOR && OperatorId.isValid(tx.actor.id())
+                ? tx.operators.get(new OperatorId(tx.actor.id()))
+                : null;
+    }
+
+    public static void recordUseByActor(StateTransaction tx) {
+        setLastUsed(tx, ofActor(tx), tx.time);
+    }
+
+    static CommandHandlerResult recordUse(StateTransaction tx, RecordCredentialUse command) {
+        setLastUsed(tx, tx.operators.get(command.operator()), Collections.min(List.of(command.time(), tx.time)));
+        return accepted(command.operator());
+    }
+
+    private static void setLastUsed(StateTransaction tx, @Nullable Operator operator, Instant time) {
+        Provenance provenance = operator == null ? null : operator.provenance();
+        if (operator != null
+                && provenance != null
+                && (provenance.lastUsed() == null || time.isAfter(provenance.lastUsed()))) {
+            tx.operators = tx.operators.plus(operator.id(), operator.withProvenance(provenance.withLastUsed(time)));
+        }
+    }
+
+    static CommandHandlerResult setProvider(StateTransaction tx, SetIdentityProvider command) {
+        IdentityProvider provider = command.provider();
+        if (provider == null || provider.clientAuthMethod() == null) {
+            removeClientSecret(tx);
+        } else if (!provider.isSameClient(tx.requireCluster().provider())
+                || SetIdentityProviderWithSecret.findSecret(tx.secrets).isEmpty()) {
+            return rejected("identity-provider", Reason.INVALID, MessageCode.CLIENT_SECRET_MISSING);
+        }
+        return storeProvider(tx, provider);
+    }
+
+    static CommandHandlerResult setProviderWithSecret(StateTransaction tx, SetIdentityProviderWithSecret command) {
+        if (command.sealingGeneration() != tx.sealing.generation()) {
+            return rejected("identity-provider", Reason.SEALING_OUTDATED, MessageCode.SEALING_KEY_OUTDATED);
+        }
+        if (!SealingKeyHandler.haveValidLengths(List.of(command.secret()))) {
+            return rejected("identity-provider", Reason.INVALID, MessageCode.CLIENT_SECRET_LENGTH_INVALID);
+        }
+        removeClientSecret(tx);
+        tx.secrets = tx.secrets.plus(SetIdentityProviderWithSecret.secretName(command.secretId()), command.secret());
+        return storeProvider(tx, command.provider());
+    }
+
+    private static void removeClientSecret(StateTransaction tx) {
+        SetIdentityProviderWithSecret.findSecret(tx.secrets).ifPresent(name -> tx.secrets = tx.secrets.minus(name));
+    }
+
+    private static CommandHandlerResult storeProvider(StateTransaction tx, @Nullable IdentityProvider provider) {
+        tx.cluster = tx.requireCluster().withProvider(provider);
+        NodeOwnerHandler.updateAllNodes(tx);
+        tx.events.add(new Event.IdentityProviderSet());
+        return accepted("identity-provider");
+    }
+
+    static CommandHandlerResult revoke(StateTransaction tx, RevokeOperator command) {
+        Operator operator = tx.operators.get(command.operator());
+        if (operator == null) {
+            return rejected(
+                    command.operator(), Reason.OPERATOR_UNKNOWN, MessageCode.OPERATOR_NOT_FOUND, command.operator());
+        }
+        long admins = tx.operators.values().stream()
+                .filter(tx.access::isPermanentAdmin)
+                .count();
+        if (tx.access.isPermanentAdmin(operator) && admins == 1) {
+            return rejected(operator.id(), Reason.LAST_ADMIN, MessageCode.LAST_ADMIN, operator.name());
+        }
+        delete(tx, operator.id());
+        return accepted(operator.id());
+    }
+
+    static void delete(StateTransaction tx, OperatorId id) {
+        tx.operators = tx.operators.minus(id);
+        tx.events.add(new Event.OperatorRevoked(id));
+    }
+}

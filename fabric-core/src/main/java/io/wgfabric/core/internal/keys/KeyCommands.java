@@ -1,0 +1,168 @@
+package io.wgfabric.core.internal.keys;
+
+import static io.wgfabric.core.internal.state.CommandDefinition.define;
+import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.admins;
+import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.operatorsOrSelf;
+import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.self;
+import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.system;
+
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.internal.state.KeyRotation;
+import io.wgfabric.api.internal.state.SigningKeyType;
+import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.node.ManagerEndpoints;
+import io.wgfabric.core.internal.cluster.ClusterCommands.BootstrapCluster;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.state.CommandDefinition;
+import io.wgfabric.protocol.internal.SigningKeyNames;
+import java.util.List;
+import java.util.Objects;
+import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
+
+/** The commands for key rotations. */
+public final class KeyCommands {
+public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
+define(
+                    "rotate-node-key/1",
+                    RotateNodeKey.class,
+                    c -> operatorsOrSelf(c.node()),
+                    KeyRotationHandler::rotate),
+define("publish-key/1", PublishKey.class, c -> self(c.node()), KeyRotationHandler::publish),
+define("advance-rotation/1", AdvanceRotation.class, c -> system(c.node()), KeyRotationHandler::advance),
+define(
+                    "rotate-signing-key/1",
+                    RotateSigningKey.class,
+                    c -> admins(SigningKeyNames.keyName(c.key(), c.generation())),
+                    SigningKeyHandler::rotate),
+define(
+                    "activate-signing-key/1",
+                    ActivateSigningKey.class,
+                    c -> system(SigningKeyNames.keyName(c.key(), c.generation())),
+                    SigningKeyHandler::activate),
+define(
+                    "retire-signing-key/1",
+                    RetireSigningKey.class,
+                    c -> admins(SigningKeyNames.keyName(c.key(), c.generation())),
+                    SigningKeyHandler::retire),
+define(
+                    "rotate-sealing-key/1",
+                    RotateSealingKey.class,
+                    c -> admins("sealing-key-" + c.generation()),
+                    SealingKeyHandler::rotate));
+
+private KeyCommands() {}
+
+
+    /**
+     * Starts a rotation of a node's WireGuard keys; see {@code KeyRotation}. Rejected for a device, an inactive node
+     * and a node that is already rotating.
+     */
+    public record RotateNodeKey(NodeId node) implements Command {
+        public RotateNodeKey {
+            Objects.requireNonNull(node);
+        }
+    }
+
+
+    /**
+     * Publishes a node's new public key during a key rotation. The key is for the WireGuard interface that is not in
+     * use.
+     */
+    public record PublishKey(NodeId node, InterfaceSlot slot, PublicKey key) implements Command {
+        public PublishKey {
+            Objects.requireNonNull(node);
+            Objects.requireNonNull(slot);
+            Objects.requireNonNull(key);
+        }
+    }
+
+
+    /**
+     * Advances a node's key rotation to its next phase, or aborts it. A phase ends when all online nodes have completed
+     * it, and a rotation is aborted when its node goes offline. On abort, pairs that had switched return to the main
+     * interface and its keys.
+     *
+     * @param from the phase to end; the command is rejected if the rotation is in another phase
+     */
+    public record AdvanceRotation(NodeId node, KeyRotation.Phase from, boolean abort) implements Command {
+        public AdvanceRotation {
+            Objects.requireNonNull(node);
+            Objects.requireNonNull(from);
+        }
+    }
+
+
+    /**
+     * Starts a signing key rotation by publishing the next key to all managers.
+     *
+     * @param generation the newest generation plus one
+     * @param sealingGeneration the generation of the sealing key that encrypts {@code secret}
+     * @param secret the sealed private key
+     * @param publicKey the public key, as in {@link BootstrapCluster#publicKeys}; for a CA, its certificate
+     * @param crossCertificate for a CA only: the new CA key, cross-signed by the previous CA
+     * @param signerCertificate for a CA only: the certificate that the new CA issued for the netmap signing key
+     * @param signerGeneration the generation of that netmap signing key; 0 for none
+     */
+    public record RotateSigningKey(
+            SigningKeyType key,
+            int generation,
+            int sealingGeneration,
+            Bytes secret,
+            Bytes publicKey,
+            @Nullable Bytes crossCertificate,
+            @Nullable Bytes signerCertificate,
+            int signerGeneration)
+            implements Command {
+        public RotateSigningKey {
+            Objects.requireNonNull(key);
+            Objects.requireNonNull(secret);
+            Objects.requireNonNull(publicKey);
+        }
+
+        public RotateSigningKey(
+                SigningKeyType key, int generation, int sealingGeneration, Bytes secret, Bytes publicKey) {
+            this(key, generation, sealingGeneration, secret, publicKey, null, null, 0);
+        }
+    }
+
+
+    /** Activates the newest signing key. Submitted once every manager has that key. The old private key is deleted. */
+    public record ActivateSigningKey(SigningKeyType key, int generation) implements Command {
+        public ActivateSigningKey {
+            Objects.requireNonNull(key);
+        }
+    }
+
+
+    /**
+     * Completes a signing key rotation. Signatures of the old key are no longer trusted afterwards. Retiring a token
+     * key or CA also revokes the join tokens that depend on it.
+     *
+     * @param generation the version number of the old key
+     */
+    public record RetireSigningKey(SigningKeyType key, int generation) implements Command {
+        public RetireSigningKey {
+            Objects.requireNonNull(key);
+        }
+    }
+
+
+    /**
+     * Replaces the key that encrypts the cluster's secrets. All secrets are re-encrypted. The new key is distributed to
+     * the active managers.
+     *
+     * @param generation the current generation plus one
+     * @param secrets all secrets of the state by name, sealed with the new key
+     * @param wrapped the new key for each active manager, encrypted with its {@link ManagerEndpoints#encryptionKey}
+     */
+    public record RotateSealingKey(int generation, SortedMap<String, Bytes> secrets, SortedMap<NodeId, Bytes> wrapped)
+            implements Command {
+        public RotateSealingKey {
+            Objects.requireNonNull(secrets);
+            Objects.requireNonNull(wrapped);
+        }
+    }
+}

@@ -1,0 +1,65 @@
+package io.wgfabric.core.internal.keys;
+
+import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
+import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
+
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.SealingKeyState;
+import io.wgfabric.core.internal.command.Event;
+import io.wgfabric.core.internal.keys.KeyCommands.RotateSealingKey;
+import io.wgfabric.core.internal.state.CommandHandlerResult;
+import io.wgfabric.core.internal.state.StateTransaction;
+import java.util.Collection;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.pcollections.TreePMap;
+
+/**
+ * Handles the rotation of the sealing key, which encrypts the cluster's secrets. A rotation must re-encrypt every
+ * secret and wrap the new key for exactly the active managers.
+ */
+public final class SealingKeyHandler {
+    private static final int MAX_BYTES = 8192;
+
+    private SealingKeyHandler() {}
+
+    static CommandHandlerResult rotate(StateTransaction tx, RotateSealingKey command) {
+        String subject = "sealing-key-" + command.generation();
+        int nextGeneration = tx.sealing.generation() + 1;
+        if (command.generation() != nextGeneration) {
+            return rejected(
+                    subject,
+                    Reason.SEALING_OUTDATED,
+                    MessageCode.SEALING_KEY_CHANGED_CONCURRENTLY,
+                    tx.sealing.generation());
+        }
+        if (!command.secrets().keySet().equals(tx.secrets.keySet())
+                || !haveValidLengths(command.secrets().values())
+                || !haveValidLengths(command.wrapped().values())) {
+            return rejected(subject, Reason.INVALID, MessageCode.SECRETS_CHANGED_CONCURRENTLY);
+        }
+        TreeMap<NodeId, Node> managers = new TreeMap<>();
+        for (Node node : tx.nodes().values()) {
+            if (node.isManager() && node.isActive()) {
+                managers.put(node.id(), node);
+            }
+        }
+        if (!command.wrapped().keySet().equals(managers.keySet())) {
+            return rejected(subject, Reason.SEALING_OUTDATED, MessageCode.MANAGERS_CHANGED_CONCURRENTLY);
+        }
+        tx.secrets = TreePMap.from(command.secrets());
+        tx.sealing = new SealingKeyState(nextGeneration, TreePMap.from(command.wrapped()));
+        tx.events.add(new Event.SealingKeyRotated(nextGeneration));
+        return accepted(subject, MessageCode.SEALING_KEY_ROTATED, managers.size());
+    }
+
+    /** Returns whether each byte string has 1 to {@link #MAX_BYTES} bytes. A decoded command can contain nulls. */
+    public static boolean haveValidLengths(Collection<Bytes> values) {
+        return values.stream()
+                .allMatch(value -> Objects.nonNull(value) && value.length() > 0 && value.length() <= MAX_BYTES);
+    }
+}

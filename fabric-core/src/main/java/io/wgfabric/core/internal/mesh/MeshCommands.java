@@ -1,0 +1,56 @@
+package io.wgfabric.core.internal.mesh;
+
+import static io.wgfabric.core.internal.state.CommandDefinition.define;
+import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.admins;
+
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.internal.state.MeshSettings;
+import io.wgfabric.api.internal.state.PresharedKeyState;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.state.CommandDefinition;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** The commands for the mesh settings. */
+public final class MeshCommands {
+public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
+define(
+                    "set-mesh-settings/1",
+                    SetMeshSettings.class,
+                    c -> admins("mesh"),
+                    MeshSettingsHandler::set),
+define(
+                    "set-preshared-keys/1",
+                    SetPresharedKeys.class,
+                    c -> admins("preshared-keys"),
+                    PresharedKeyHandler::set));
+
+private MeshCommands() {}
+
+
+    /**
+     * Replaces the mesh settings. Rejected if the hub topology is requested and no active node is a hub.
+     */
+    public record SetMeshSettings(MeshSettings settings, @Nullable String ifMatch) implements Command {
+        public SetMeshSettings(MeshSettings settings) {
+            this(settings, null);
+        }
+
+        public SetMeshSettings {
+            Objects.requireNonNull(settings);
+        }
+    }
+
+
+    /**
+     * Enables or disables WireGuard pre-shared keys (PSKs). Enabling them sets a new cluster secret; see {@link
+     * PresharedKeyState}. Has no effect if they are already in the requested state.
+     *
+     * @param generation to enable, the current generation plus one; to disable, the current generation
+     * @param sealingGeneration the generation of the sealing key that encrypts {@code secret}
+     * @param secret the sealed secret; null to disable PSKs
+     */
+    public record SetPresharedKeys(
+            int generation, int sealingGeneration, @Nullable Bytes secret) implements Command {}
+}

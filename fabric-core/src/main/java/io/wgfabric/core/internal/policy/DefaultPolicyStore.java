@@ -1,0 +1,106 @@
+package io.wgfabric.core.internal.policy;
+
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.PolicyStore;
+import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.command.Event;
+import io.wgfabric.core.internal.policy.PolicyCommands.SetPolicy;
+import io.wgfabric.core.internal.replica.FabricStateReplica;
+import io.wgfabric.core.internal.replica.RequestExecutor;
+import io.wgfabric.core.internal.state.EntityTags;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/** Tests an access policy against the current nodes, and stores it in the replicated state. */
+public final class DefaultPolicyStore implements PolicyStore {
+    private final FabricStateReplica fabric;
+    private final RequestExecutor requests;
+
+    public DefaultPolicyStore(FabricStateReplica fabric, RequestExecutor requests) {
+        this.fabric = fabric;
+        this.requests = requests;
+    }
+
+    @Override
+    public CompletionStage<Optional<AccessPolicy>> get() {
+        return requests.read(view -> view.cluster().flatMap(Cluster::accessPolicy));
+    }
+
+    @Override
+    public CompletionStage<Integer> set(
+            Actor actor, RequestId request, AccessPolicy policy, boolean mergeTenants, @Nullable String ifMatch) {
+        Objects.requireNonNull(policy, "policy");
+        return store(actor, request, policy, mergeTenants, ifMatch);
+    }
+
+    @Override
+    public CompletionStage<Integer> remove(
+            Actor actor, RequestId request, boolean mergeTenants, @Nullable String ifMatch) {
+        return store(actor, request, null, mergeTenants, ifMatch);
+    }
+
+    @Override
+    public CompletionStage<String> etag() {
+        return requests.read(view ->
+                EntityTags.ofPolicy(view.cluster().map(Cluster::policyVersions).orElse(List.of())));
+    }
+
+    private CompletionStage<Integer> store(
+            Actor actor,
+            RequestId request,
+            @Nullable AccessPolicy policy,
+            boolean mergeTenants,
+            @Nullable String ifMatch) {
+        Objects.requireNonNull(actor, "actor");
+        Objects.requireNonNull(request, "request");
+        var command = new SetPolicy(policy, mergeTenants, ifMatch, null);
+        return requests.execute(() -> testAndSubmit(fabric, actor, request, command, UnaryOperator.identity()));
+    }
+
+    /**
+     * Submits a policy if it is valid and passes its tests, and returns the number of the new version.
+     *
+     * @param locate adds the position in the policy's file to the message of a failed test
+     */
+    public static CompletionStage<Integer> testAndSubmit(
+            FabricStateReplica fabric,
+            Actor actor,
+            RequestId request,
+            SetPolicy command,
+            UnaryOperator<String> locate) {
+        if (command.policy() != null) {
+            requirePassingTests(command.policy(), fabric.view(), locate);
+        }
+        return fabric.submit(actor, request, command).thenApplyAsync(DefaultPolicyStore::version, fabric.workers());
+    }
+
+    private static void requirePassingTests(AccessPolicy policy, FabricStateView view, UnaryOperator<String> locate) {
+        policy.inputError().ifPresent(error -> {
+            throw RequestExecutor.rejection(Reason.INVALID, error.toString());
+        });
+        List<String> failures = new PolicyEvaluator(policy, PolicyEvaluator.activeNodes(view))
+                .runTests().stream().map(locate).toList();
+        if (!failures.isEmpty()) {
+            throw RequestExecutor.rejection(
+                    Reason.INVALID,
+                    "access policy failed its tests and was not applied: " + String.join("; ", failures));
+        }
+    }
+
+    private static int version(CommandOutcome outcome) {
+        return outcome.orThrow().events().stream()
+                .filter(Event.PolicySet.class::isInstance)
+                .map(event -> ((Event.PolicySet) event).number())
+                .findFirst()
+                .orElseThrow();
+    }
+}

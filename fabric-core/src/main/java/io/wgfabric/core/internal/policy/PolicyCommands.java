@@ -1,0 +1,40 @@
+package io.wgfabric.core.internal.policy;
+
+import static io.wgfabric.core.internal.state.CommandDefinition.define;
+import static io.wgfabric.core.internal.state.PermissionChecker.PermissionRequirement.admins;
+
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.state.CommandDefinition;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The commands for the access policy. */
+public final class PolicyCommands {
+public static final List<CommandDefinition<?>> DEFINITIONS = List.of(
+define("set-policy/1", SetPolicy.class, c -> admins("policy"), AccessPolicyHandler::set));
+
+private PolicyCommands() {}
+
+
+    /**
+     * Replaces the access policy. A null policy allows all traffic between nodes.
+     *
+     * @param mergeTenants whether to accept a change that connects tenants or removes the rules of a tenant
+     * @param text the YAML from which the submitting manager has parsed the policy; null if there is none
+     */
+    public record SetPolicy(
+            @Nullable AccessPolicy policy,
+            boolean mergeTenants,
+            @Nullable String ifMatch,
+            @Nullable String text) implements Command {
+        public SetPolicy(@Nullable AccessPolicy policy, boolean mergeTenants) {
+            this(policy, mergeTenants, null, null);
+        }
+
+        /** Creates a command that is rejected if it would merge tenants. */
+        public SetPolicy(@Nullable AccessPolicy policy) {
+            this(policy, false);
+        }
+    }
+}

@@ -1,0 +1,121 @@
+package io.wgfabric.core.internal.state;
+
+import io.wgfabric.api.AuditEntry;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.Operator;
+import io.wgfabric.api.internal.state.OperatorId;
+import io.wgfabric.api.internal.state.SealingKeyState;
+import io.wgfabric.api.internal.state.SigningKeyType;
+import io.wgfabric.api.internal.state.SigningKeyVersions;
+import io.wgfabric.api.internal.state.Token;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.core.internal.audit.AuditLogHashChain;
+import io.wgfabric.core.internal.identity.AccessTable;
+import io.wgfabric.core.internal.ipam.AddressAllocator;
+import io.wgfabric.core.internal.nodes.NodeTable;
+import io.wgfabric.core.internal.nodes.TombstoneTable;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.pcollections.TreePMap;
+
+/**
+ * The complete replicated state at one revision. Immutable and structurally shared, so it can be published by assigning
+ * a single reference.
+ *
+ * @param nodeAudit the audit log of nodes' updates of themselves and of automatic commands
+ */
+public record FabricState(
+        Revision revision,
+        Instant time,
+        @Nullable Cluster cluster,
+        Keyring keyring,
+        TreePMap<OperatorId, Operator> operators,
+        NodeTable nodeTable,
+        RemovalHistory removed,
+        TreePMap<TokenId, Token> tokens,
+        AddressAllocator addresses,
+        IdempotencyTable requests,
+        AuditLogHashChain audit,
+        AuditLogHashChain nodeAudit,
+        AccessTable access) {
+
+    /** The cluster's cryptographic keys. Holds encrypted private keys, public keys and their rotation state. */
+    public record Keyring(
+            TreePMap<String, Bytes> secrets,
+            TreePMap<String, Bytes> publicKeys,
+            SealingKeyState sealing,
+            TreePMap<SigningKeyType, SigningKeyVersions> signing) {}
+
+    /**
+     * The history of nodes removed from the cluster. Removed managers are never readmitted. Recently removed nodes are
+     * kept for display.
+     *
+     * @param names the names that an operator had assigned to nodes that have since been removed or renamed
+     */
+    public record RemovalHistory(
+            TreePMap<NodeId, Revision> managers, TombstoneTable nodes, TreePMap<NodeName, Revision> names) {}
+
+    public static FabricState empty() {
+        return new FabricState(
+                Revision.ZERO,
+                Instant.EPOCH,
+                null,
+                new Keyring(TreePMap.empty(), TreePMap.empty(), SealingKeyState.INITIAL, TreePMap.empty()),
+                TreePMap.empty(),
+                NodeTable.of(List.of()),
+                new RemovalHistory(TreePMap.empty(), TombstoneTable.empty(), TreePMap.empty()),
+                TreePMap.empty(),
+                AddressAllocator.empty(),
+                IdempotencyTable.empty(),
+                AuditLogHashChain.empty(),
+                AuditLogHashChain.empty(),
+                AccessTable.EMPTY);
+    }
+
+    /** Returns all managers, whether or not they are voters yet, ordered by ID. */
+    public List<Node> managers() {
+        return routers().stream().filter(Node::isManager).toList();
+    }
+
+    /**
+     * Returns the cluster uptime. This monotonic clock advances while at least one manager is running. It starts at
+     * {@link Instant#EPOCH} when the cluster is created.
+     */
+    public Instant uptime() {
+        return requests.uptime();
+    }
+
+    /** Returns all managers, hubs and subnet routers, ordered by ID. */
+    public List<Node> routers() {
+        return nodeTable.routers().stream().map(nodes()::get).toList();
+    }
+
+    public TreePMap<NodeId, Node> nodes() {
+        return nodeTable.byId();
+    }
+
+    public Optional<Node> find(NodeId id) {
+        return Optional.ofNullable(nodes().get(id));
+    }
+
+    public Optional<Node> find(NodeName name) {
+        return Optional.ofNullable(nodeTable.names().get(name)).map(nodes()::get);
+    }
+
+    public Optional<Node> find(Address address) {
+        return Optional.ofNullable(addresses.leases().get(address)).map(nodes()::get);
+    }
+
+    public Collection<AuditEntry> auditEntries() {
+        return audit.entries().values();
+    }
+}

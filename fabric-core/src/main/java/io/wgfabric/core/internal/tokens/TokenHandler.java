@@ -1,0 +1,277 @@
+package io.wgfabric.core.internal.tokens;
+
+import static io.wgfabric.core.internal.state.CommandHandlerResult.accepted;
+import static io.wgfabric.core.internal.state.CommandHandlerResult.rejected;
+
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.ClusterLimits;
+import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.state.Token;
+import io.wgfabric.api.policy.PolicySelector;
+import io.wgfabric.api.security.OperatorRole;
+import io.wgfabric.core.internal.command.Event;
+import io.wgfabric.core.internal.identity.EnrollmentHandler;
+import io.wgfabric.core.internal.identity.NodeOwnerHandler;
+import io.wgfabric.core.internal.identity.UserHandler;
+import io.wgfabric.core.internal.nodes.NameGuard;
+import io.wgfabric.core.internal.nodes.NodeQuarantineHandler;
+import io.wgfabric.core.internal.state.CommandEnvelope;
+import io.wgfabric.core.internal.state.CommandHandlerResult;
+import io.wgfabric.core.internal.state.StateTransaction;
+import io.wgfabric.core.internal.tokens.TokenCommands.CreateToken;
+import io.wgfabric.core.internal.tokens.TokenCommands.RevokeToken;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import org.pcollections.TreePSet;
+
+/** Handles the creation, revocation and validation of join tokens. */
+public final class TokenHandler {
+
+    private TokenHandler() {}
+
+    static CommandHandlerResult create(StateTransaction tx, CreateToken command) {
+        Message error = validate(command);
+        if (error != null) {
+            return rejected(command.token(), Reason.INVALID, error);
+        }
+        NodeName name = command.name();
+        CommandHandlerResult nameRejection = name == null ? null : NameGuard.validateNotReserved(command.token(), name);
+        if (nameRejection != null) {
+            return nameRejection;
+        }
+        Instant notBefore =
+                Objects.requireNonNullElse(command.notBefore(), tx.time).truncatedTo(ChronoUnit.SECONDS);
+        Instant expires = notBefore.plus(command.ttl());
+        if (!expires.isAfter(tx.time)) {
+            return rejected(command.token(), Reason.INVALID, MessageCode.TOKEN_EXPIRY_IN_PAST);
+        }
+        if (tx.tokens.containsKey(command.token())) {
+            return rejected(command.token(), Reason.TOKEN_EXISTS, MessageCode.TOKEN_ID_TAKEN);
+        }
+        if (command.address() != null) {
+            Message addressError = tx.addresses.checkAvailable(command.address(), name, command.token(), tx.time);
+            if (addressError != null) {
+                return rejected(command.token(), Reason.ADDRESS_TAKEN, addressError);
+            }
+        }
+        CommandHandlerResult owner =
+                command.owner() == null ? null : resolveOwner(tx, command.owner(), command.groups());
+        if (owner != null && owner.isRejected()) {
+            return owner;
+        }
+        if (isFull(tx) && !evictUnusableToken(tx)) {
+            return rejected(
+                    command.token(), Reason.LIMIT_REACHED, MessageCode.TOKEN_LIMIT_REACHED, ClusterLimits.MAX_TOKENS);
+        }
+        if (command.address() != null) {
+            tx.addresses = tx.addresses.holdForToken(command.address(), command.token(), expires);
+        }
+        tx.tokens = tx.tokens.plus(
+                command.token(),
+                new Token(
+                        command.token(),
+                        command.role(),
+                        tx.time,
+                        notBefore,
+                        expires,
+                        command.uses(),
+                        0,
+                        Collections.unmodifiableSortedSet(new TreeSet<>(command.tags())),
+                        command.address(),
+                        command.ephemeral(),
+                        null,
+                        TreePSet.empty(),
+                        command.needsApproval(),
+                        command.grace(),
+                        name,
+                        owner == null ? null : owner.subject(),
+                        Token.Origin.OPERATOR,
+                        UserHandler.provenanceOfActor(tx, command.description())));
+        tx.events.add(new Event.TokenCreated(command.token()));
+        return accepted(command.token());
+    }
+
+    private static CommandHandlerResult resolveOwner(
+            StateTransaction tx, String idOrName, @Nullable SortedSet<String> groups) {
+        CommandHandlerResult owner = UserHandler.resolveOwner(tx, idOrName);
+        return owner.isRejected() ? owner : UserHandler.updateLocalUser(tx, owner.subject(), groups);
+    }
+
+    /** Exchanged tokens have their own limits, so that users and workloads cannot keep an operator from creating one. */
+    private static boolean isFull(StateTransaction tx) {
+        return tx.tokens.size() >= ClusterLimits.MAX_TOKENS
+                && tx.tokens.values().stream()
+                                .filter(token -> !token.isExchanged())
+                                .count()
+                        >= ClusterLimits.MAX_TOKENS;
+    }
+
+    /** Validates the optional lifetime and description of something that grants access. */
+    public static @Nullable Message validateGrant(@Nullable Duration duration, @Nullable String description) {
+        if (duration != null
+                && (duration.toSeconds() < 1 || duration.compareTo(ClusterLimits.MAX_GRANT_DURATION) > 0)) {
+            return MessageCode.GRANT_DURATION_INVALID.with(ClusterLimits.MAX_GRANT_DURATION.toDays());
+        }
+        return description != null
+                        && (description.trim().isEmpty()
+                                || description.length() > ClusterLimits.MAX_REASON_LENGTH
+                                || description.chars().anyMatch(Character::isISOControl))
+                ? MessageCode.DESCRIPTION_INVALID.with(ClusterLimits.MAX_REASON_LENGTH)
+                : null;
+    }
+
+    public static @Nullable Message validate(Set<String> tags) {
+        if (tags.size() > ClusterLimits.MAX_TAGS) {
+            return MessageCode.TAG_LIMIT_REACHED.with(ClusterLimits.MAX_TAGS);
+        }
+        for (String tag : tags) {
+            if (PolicySelector.isOwnerLabel(tag)) {
+                return MessageCode.TAG_RESERVED.with();
+            }
+            if (tag.isEmpty()
+                    || tag.length() > ClusterLimits.MAX_TAG_LENGTH
+                    || !tag.chars().allMatch(c -> c > ' ' && c < 0x7f)) {
+                return MessageCode.TAG_INVALID.with(ClusterLimits.MAX_TAG_LENGTH);
+            }
+        }
+        return null;
+    }
+
+    private static @Nullable Message validate(CreateToken command) {
+        Duration ttl = command.ttl();
+        Instant notBefore = command.notBefore();
+        if (notBefore != null && (notBefore.isBefore(Instant.EPOCH) || notBefore.isAfter(CommandEnvelope.MAX_TIME))) {
+            return MessageCode.TOKEN_START_INVALID.with();
+        }
+        if (ttl.compareTo(ClusterLimits.MIN_TOKEN_TTL) < 0 || ttl.compareTo(ClusterLimits.MAX_TOKEN_TTL) > 0) {
+            return MessageCode.TOKEN_TTL_INVALID.with(ClusterLimits.MAX_TOKEN_TTL.toDays());
+        }
+        if (command.uses() < 0 || command.uses() > ClusterLimits.MAX_TOKEN_USES) {
+            return MessageCode.TOKEN_USES_INVALID.with(ClusterLimits.MAX_TOKEN_USES);
+        }
+        Message tagError = validate(command.tags());
+        if (tagError != null) {
+            return tagError;
+        }
+        if (command.needsApproval() && command.role() == NodeRole.MGMT) {
+            return MessageCode.MANAGER_TOKEN_WITH_APPROVAL.with();
+        }
+        if (command.ephemeral() && command.role() == NodeRole.DEVICE) {
+            return MessageCode.DEVICE_TOKEN_EPHEMERAL.with();
+        }
+        Duration grace = command.grace();
+        if (grace != null
+                && (!command.ephemeral()
+                        || grace.compareTo(ClusterLimits.MIN_EPHEMERAL_GRACE) < 0
+                        || grace.compareTo(ClusterLimits.MAX_EPHEMERAL_GRACE) > 0)) {
+            return MessageCode.TOKEN_GRACE_INVALID.with(
+                    ClusterLimits.MIN_EPHEMERAL_GRACE.toSeconds(), ClusterLimits.MAX_EPHEMERAL_GRACE.toDays());
+        }
+        if (command.address() != null && command.uses() != 1) {
+            return MessageCode.TOKEN_ADDRESS_NEEDS_SINGLE_USE.with();
+        }
+        if (command.owner() == null ? command.groups() != null : command.role() == NodeRole.MGMT) {
+            return MessageCode.OWNER_INVALID.with();
+        }
+        return validateGrant(null, command.description());
+    }
+
+    private static boolean evictUnusableToken(StateTransaction tx) {
+        Optional<Token> unusable = tx.tokens.values().stream()
+                .filter(token -> token.nodes().isEmpty() && !token.isExchanged() && !token.isUsableAt(tx.time))
+                .findFirst();
+        unusable.ifPresent(token -> tx.tokens = tx.tokens.minus(token.id()));
+        return unusable.isPresent();
+    }
+
+    static CommandHandlerResult revoke(StateTransaction tx, RevokeToken command) {
+        Token token = tx.tokens.get(command.token());
+        if (token == null) {
+            return rejected(command.token(), Reason.TOKEN_UNKNOWN, MessageCode.TOKEN_NOT_FOUND, command.token());
+        }
+
+        Message cascadeDetail =
+                command.cascade() ? NodeQuarantineHandler.quarantineJoinedNodes(tx, token) : MessageCode.EMPTY.with();
+        markRevoked(tx, token);
+        return accepted(token.id(), cascadeDetail);
+    }
+
+    public static void markRevoked(StateTransaction tx, Token token) {
+        tx.events.add(new Event.TokenRevoked(token.id()));
+        if (token.revoked() == null) {
+            tx.tokens = tx.tokens.plus(token.id(), token.withRevoked(tx.time));
+            if (token.address() != null) {
+                tx.addresses = tx.addresses.endTokenHold(token.address(), token.id());
+            }
+        }
+    }
+
+    /**
+     * Revokes all still usable tokens created at or before the given time, and returns their number. Retiring the
+     * signing key is not enough, because a lagging manager may briefly still trust it.
+     */
+    public static int revokeCreatedUpTo(StateTransaction tx, Instant time) {
+        List<Token> affected = tx.tokens.values().stream()
+                .filter(token -> !token.created().isAfter(time) && token.isUsableAt(tx.time))
+                .toList();
+        affected.forEach(token -> markRevoked(tx, token));
+        return affected.size();
+    }
+
+    /** Returns a rejection if the token cannot currently admit a node with the given role, otherwise null. */
+    public static @Nullable CommandHandlerResult validate(StateTransaction tx, TokenId id, NodeRole role) {
+        Token token = tx.tokens.get(id);
+        if (token == null) {
+            return rejected(id, Reason.TOKEN_UNKNOWN, MessageCode.JOIN_TOKEN_NOT_FOUND, id);
+        }
+        Message hint = MessageCode.SUFFIX_ASK_FOR_TOKEN.with(role.label());
+        return switch (token.stateAt(tx.time)) {
+            case REVOKED -> rejected(id, Reason.TOKEN_REVOKED, MessageCode.TOKEN_REVOKED, id, hint);
+            case EXPIRED -> rejected(id, Reason.TOKEN_EXPIRED, MessageCode.TOKEN_EXPIRED, id, token.expires(), hint);
+            case USED_UP -> rejected(id, Reason.TOKEN_USED_UP, MessageCode.TOKEN_USED_UP, id, token.uses(), hint);
+            case NOT_YET_VALID ->
+                rejected(id, Reason.TOKEN_NOT_YET_VALID, MessageCode.TOKEN_NOT_YET_VALID, id, token.notBefore());
+            case VALID -> {
+                String tokenRole = token.role().label();
+                yield token.role() == role
+                        ? validateOrigin(tx, token)
+                        : rejected(
+                                id,
+                                Reason.TOKEN_WRONG_ROLE,
+                                MessageCode.TOKEN_WRONG_ROLE,
+                                id,
+                                tokenRole,
+                                role.label(),
+                                hint);
+            }
+        };
+    }
+
+    /** Checks that the users or the workload behind a token may still add a node. */
+    private static @Nullable CommandHandlerResult validateOrigin(StateTransaction tx, Token token) {
+        if (token.origin() == Token.Origin.JOIN_RULE) {
+            return EnrollmentHandler.validateWorkload(tx, token.id(), token.provenance());
+        }
+        OperatorRole role = token.role() == NodeRole.MGMT ? OperatorRole.ADMIN : OperatorRole.OPERATOR;
+        Message problem =
+                token.isExchanged() ? null : tx.access.creatorProblem(token.provenance(), role, tx.provider());
+        if (problem != null) {
+            return rejected(
+                    token.id(), Reason.NOT_ALLOWED, MessageCode.CREATOR_HAS_NO_ACCESS, "token " + token.id(), problem);
+        }
+        return token.owner() == null ? null : NodeOwnerHandler.validateNewNode(tx, token.id(), token.owner());
+    }
+}

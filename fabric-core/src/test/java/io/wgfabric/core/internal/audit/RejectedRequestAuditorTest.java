@@ -1,0 +1,92 @@
+package io.wgfabric.core.internal.audit;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.AuditEntry;
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.core.internal.service.DefaultEmbeddedFabric;
+import io.wgfabric.protocol.internal.ratelimit.ClientIpNormalizer;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class RejectedRequestAuditorTest {
+    private static final long DAY_NANOS = 86_400_000_000_000L;
+
+    private final AtomicLong nanos = new AtomicLong();
+    private final RejectedRequestAuditor aggregator = new RejectedRequestAuditor(nanos::get);
+
+    @AutoClose
+    private final DefaultEmbeddedFabric embedded =
+            DefaultEmbeddedFabric.inMemory(List.of(Prefix.parse("10.0.0.0/24")), InstantSource.system());
+
+    private List<AuditEntry> flushAndReadEntries() {
+        aggregator.flush(embedded.fabric(), "m1");
+        return embedded.fabric().view().nodeAudit().stream()
+                .filter(entry -> entry.action().equals("record-rejection"))
+                .toList();
+    }
+
+    @Test
+    void aggregatesRejectionsPerSource() {
+        for (int i = 0; i < 1_000; i++) {
+            aggregator.record("join", Reason.TOKEN_EXPIRED, "192.0.2.7");
+        }
+        List<AuditEntry> entries = flushAndReadEntries();
+
+        assertEquals(1, entries.size());
+        assertEquals("192.0.2.7", entries.get(0).actor().remoteAddress());
+        assertEquals("token-expired", entries.get(0).outcome());
+        assertEquals("rejected requests: 1000", entries.get(0).detail());
+        assertEquals(0, aggregator.pendingCount());
+    }
+
+    @Test
+    void boundsAuditEntriesWithoutLosingCounts() {
+        int rejected = 0;
+        for (int day = 0; day < 2; day++) {
+            for (int i = 0; i < 20_000; i++) {
+                aggregator.record("join", Reason.TOKEN_MALFORMED, "10." + i % 250 + "." + i / 250 + ".1");
+                rejected++;
+                if (i % 100 == 0) {
+                    flushAndReadEntries();
+                    nanos.addAndGet(DAY_NANOS / 200);
+                }
+            }
+        }
+        assertTrue(aggregator.pendingCount() <= 129, "number of pending counters must be bounded");
+        nanos.addAndGet(DAY_NANOS);
+        flushAndReadEntries();
+        nanos.addAndGet(DAY_NANOS);
+        List<AuditEntry> entries = flushAndReadEntries();
+
+        assertTrue(entries.size() <= 64 + 4 * 288, "too many audit entries for four days: " + entries.size());
+        assertEquals(0, aggregator.pendingCount());
+        int audited = entries.stream()
+                .mapToInt(entry -> Integer.parseInt(entry.detail().split(" ", -1)[2]))
+                .sum();
+        assertEquals(rejected, audited);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "192.0.2.7, 192.0.2.7",
+        "2001:db8:1:2:3:4:5:6, 2001:db8:1:2::/64",
+        "2001:db8:1:2::9, 2001:db8:1:2::/64",
+        "[2001:db8::1], 2001:db8:0:0::/64",
+        "fe80::1%eth0, fe80:0:0:0::/64",
+        "::1, 0:0:0:0::/64",
+        "2001:0db8:0001::7:8, 2001:db8:1:0::/64",
+        "::ffff:192.0.2.7, ::ffff:192.0.2.7",
+        "::2:3:4:5:6:7:8, 0:2:3:4::/64",
+    })
+    void normalizesIpv6SourceToItsSubnet(String address, String source) {
+        assertEquals(source, ClientIpNormalizer.normalize(address));
+    }
+}

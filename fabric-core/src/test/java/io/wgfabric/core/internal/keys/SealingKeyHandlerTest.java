@@ -1,0 +1,126 @@
+package io.wgfabric.core.internal.keys;
+
+import static io.wgfabric.core.internal.state.TestStateMachine.ADMIN;
+import static io.wgfabric.core.internal.state.TestStateMachine.reasonOf;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.state.Operator;
+import io.wgfabric.api.internal.state.OperatorId;
+import io.wgfabric.api.internal.state.SealingKeyState;
+import io.wgfabric.api.node.ManagerEndpoints;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.OperatorRole;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.command.Event;
+import io.wgfabric.core.internal.keys.KeyCommands.RotateSealingKey;
+import io.wgfabric.core.internal.nodes.NodeCommands.QuarantineNode;
+import io.wgfabric.core.internal.state.ClusterStateFixtures;
+import io.wgfabric.core.internal.state.TestStateMachine;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.pcollections.TreePMap;
+
+/** Tests that rotating the key that encrypts the cluster's secrets is all-or-nothing. */
+class SealingKeyHandlerTest {
+    private static final Bytes OLD_SECRET = Bytes.of(new byte[] {1, 2, 3});
+
+    private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
+    private final TokenId token = machine.token(1, NodeRole.MGMT, 9);
+
+    @BeforeEach
+    void setUp() {
+        machine.state = ClusterStateFixtures.with(
+                machine.state, TreePMap.singleton("token-key", OLD_SECRET).plus("ca-key", OLD_SECRET));
+        join(1);
+        join(2);
+    }
+
+    private void join(long id) {
+        ManagerEndpoints services = new ManagerEndpoints("m:7443", "m:7800", 2, TestStateMachine.MANAGER_KEY);
+        machine.commit(TestStateMachine.joinNode(token, id, NodeRole.MGMT, services));
+    }
+
+    private static SortedMap<String, Bytes> secrets(String... names) {
+        TreeMap<String, Bytes> secrets = new TreeMap<>();
+        for (String name : names) {
+            secrets.put(name, Bytes.of(new byte[] {9}));
+        }
+        return secrets;
+    }
+
+    private static RotateSealingKey rotation(int generation, long... managers) {
+        TreeMap<NodeId, Bytes> wrapped = new TreeMap<>();
+        for (long manager : managers) {
+            wrapped.put(NodeId.of(manager), Bytes.of(new byte[] {(byte) manager}));
+        }
+        return new RotateSealingKey(generation, secrets("token-key", "ca-key"), wrapped);
+    }
+
+    private Reason rejectionReason(Command command) {
+        SealingKeyState before = machine.state.keyring().sealing();
+        Reason reason = reasonOf(machine.apply(ADMIN, command));
+        assertEquals(before, machine.state.keyring().sealing());
+        assertEquals(OLD_SECRET, machine.state.keyring().secrets().get("token-key"));
+        return reason;
+    }
+
+    @Test
+    void rotationReplacesSecretsAndWrappedKeys() {
+        assertEquals(
+                List.of(new Event.SealingKeyRotated(2)),
+                machine.apply(ADMIN, rotation(2, 1, 2)).orThrow().events());
+
+        assertEquals(2, machine.state.keyring().sealing().generation());
+        assertEquals(2, machine.state.keyring().sealing().wrapped().size());
+        assertEquals(secrets("token-key", "ca-key"), machine.state.keyring().secrets());
+        machine.commit(ADMIN, rotation(3, 1, 2));
+    }
+
+    @Test
+    void rejectsNonConsecutiveGeneration() {
+        assertEquals(Reason.SEALING_OUTDATED, rejectionReason(rotation(1, 1, 2)));
+        assertEquals(Reason.SEALING_OUTDATED, rejectionReason(rotation(3, 1, 2)));
+    }
+
+    @Test
+    void keyMustBeWrappedForExactlyTheActiveManagers() {
+        assertEquals(Reason.SEALING_OUTDATED, rejectionReason(rotation(2, 1)));
+        assertEquals(Reason.SEALING_OUTDATED, rejectionReason(rotation(2, 1, 2, 3)));
+        machine.commit(new QuarantineNode(NodeId.of(2), "lost"));
+        assertEquals(Reason.SEALING_OUTDATED, rejectionReason(rotation(2, 1, 2)));
+        machine.commit(ADMIN, rotation(2, 1));
+    }
+
+    @Test
+    void rejectsMissingExtraOrWronglySizedSecrets() {
+        SortedMap<NodeId, Bytes> wrapped = rotation(2, 1, 2).wrapped();
+        for (SortedMap<String, Bytes> mismatched :
+                List.of(secrets("token-key"), secrets("token-key", "ca-key", "more"))) {
+            assertEquals(Reason.INVALID, rejectionReason(new RotateSealingKey(2, mismatched, wrapped)));
+        }
+        SortedMap<String, Bytes> invalidSecrets = secrets("token-key", "ca-key");
+        invalidSecrets.put("token-key", Bytes.of(new byte[0]));
+        assertEquals(Reason.INVALID, rejectionReason(new RotateSealingKey(2, invalidSecrets, wrapped)));
+        invalidSecrets.put("token-key", Bytes.of(new byte[8193]));
+        assertEquals(Reason.INVALID, rejectionReason(new RotateSealingKey(2, invalidSecrets, wrapped)));
+    }
+
+    @Test
+    void onlyAdminCanRotateSealingKey() {
+        Operator second = new Operator(OperatorId.of(2), "second", OperatorRole.OPERATOR, Bytes.of(new byte[32]));
+        machine.state = ClusterStateFixtures.with(machine.state, second);
+        Actor operator = new Actor(Actor.Kind.OPERATOR, second.id().text(), "");
+        Actor manager = new Actor(Actor.Kind.MANAGER, NodeId.of(1).text(), "");
+
+        machine.assertRejects(Reason.NOT_ALLOWED, operator, rotation(2, 1, 2));
+        machine.assertRejects(Reason.NOT_ALLOWED, manager, rotation(2, 1, 2));
+    }
+}

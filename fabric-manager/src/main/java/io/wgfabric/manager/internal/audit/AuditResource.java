@@ -1,0 +1,145 @@
+package io.wgfabric.manager.internal.audit;
+
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.MANAGER;
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.VIEWER;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.GET;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
+import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.invalid;
+
+import io.wgfabric.api.AuditEntry;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.core.AuditLog.Query;
+import io.wgfabric.core.internal.audit.AuditLogHashChain;
+import io.wgfabric.manager.client.model.AuditEntryInfo;
+import io.wgfabric.manager.client.model.AuditPage;
+import io.wgfabric.manager.internal.rest.routing.ApiRoute;
+import io.wgfabric.manager.internal.rest.routing.ApiTag;
+import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.RestExchange;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+
+/** REST endpoints for the audit log. */
+public final class AuditResource {
+    private static final int DEFAULT_LIMIT = 100;
+    private static final int MAX_LIMIT = 1_000;
+
+    private final AsyncRestResponder support;
+
+    public AuditResource(AsyncRestResponder support) {
+        this.support = support;
+    }
+
+    public List<ApiRoute> routes() {
+        return List.of(
+                route(GET, "/v1/audit", this::list, VIEWER, MANAGER)
+                        .named(ApiTag.CLUSTER, "listAuditEntries")
+                        .describedAs(
+                                "Returns a page of the audit log: the entries after a cursor, or the latest entries.")
+                        .query(
+                                "nodes",
+                                boolean.class,
+                                "Return the separate audit log of changes made by nodes,"
+                                        + " such as new endpoints and keys. Default: the main audit log.")
+                        .query("limit", int.class, "Maximum number of entries to return, from 1 to 1000. Default: 100.")
+                        .query("after", long.class, "Return the entries after this entry number.")
+                        .returns(AuditPage.class),
+                route(GET, "/v1/audit/search", this::search, VIEWER, MANAGER)
+                        .named(ApiTag.CLUSTER, "searchAuditEntries")
+                        .describedAs("Returns the retained audit log entries that match all given filters.")
+                        .query("text", String.class, "Text that the entry contains, ignoring case.")
+                        .query("actor", String.class, "ID of the actor, or its name at that time.")
+                        .query("subject", String.class, "ID of an affected object, or its name at that time.")
+                        .query("action", String.class, "Name of the command, such as create-token.")
+                        .query("rejected", boolean.class, "Return only rejections, or none. Default: all outcomes.")
+                        .query("nodes", boolean.class, "Search only the node log, or only the main log. Default: both.")
+                        .query("since", Instant.class, "Return the entries at or after this time.")
+                        .query("until", Instant.class, "Return the entries before this time.")
+                        .query("limit", int.class, "Maximum number of entries to return, from 1 to 1000. Default: 100.")
+                        .query("before", long.class, "Pagination cursor: the 'next' value of the previous page.")
+                        .returns(AuditPage.AuditSearchResponse.class));
+    }
+
+    private void list(RestExchange exchange) {
+        int limit = exchange.numberParam("limit", DEFAULT_LIMIT, 1, MAX_LIMIT);
+        long after = exchange.numberParam("after", -1L, 0, Long.MAX_VALUE);
+        boolean nodes = exchange.booleanParam("nodes");
+        support.respondToRead(exchange, read -> {
+            FabricStateView view = read.view();
+            return page(read, nodes ? view.nodeAudit() : view.audit(), after, limit);
+        });
+    }
+
+    /**
+     * Returns a page of audit entries: those numbered above {@code after}, or the newest if it is negative. If the log
+     * has been truncated, the oldest retained entry supplies only its hash, so that every returned entry can be
+     * verified.
+     */
+    private static AuditPage page(AsyncRestResponder.ReadResult read, List<AuditEntry> entries, long after, int limit) {
+        boolean complete = entries.isEmpty() || entries.get(0).number() == 1;
+        List<AuditEntry> visible = complete ? entries : entries.subList(1, entries.size());
+        long first = visible.isEmpty() ? 1 : visible.get(0).number();
+        long startIndex = after >= 0 ? after - first + 1 : (long) visible.size() - limit;
+        int from = (int) Math.max(0, Math.min(visible.size(), startIndex));
+        List<AuditEntry> items = visible.subList(from, Math.min(visible.size(), from + limit));
+        int previous = from - 1 + (complete ? 0 : 1);
+        Bytes previousHash = previous < 0
+                ? AuditLogHashChain.INITIAL_HASH
+                : entries.get(previous).hash();
+        long next = items.isEmpty()
+                ? Math.max(after, 0)
+                : items.get(items.size() - 1).number();
+        return new AuditPage(
+                items.stream().map(AuditEntryInfo::of).toList(),
+                next,
+                first,
+                previousHash,
+                read.view().revision(),
+                read.staleFlag());
+    }
+
+    /** Revisions serve as cursors, because they order the entries of both logs. */
+    private void search(RestExchange exchange) {
+        int limit = exchange.numberParam("limit", DEFAULT_LIMIT, 1, MAX_LIMIT);
+        long before = exchange.numberParam("before", Long.MAX_VALUE, 0, Long.MAX_VALUE);
+        Query query = parseQuery(exchange);
+        support.respondToRead(exchange, read -> {
+            List<AuditEntry> all = read.view().mergedAudit().toList();
+            List<AuditEntry> matches = all.stream().filter(query::matches).toList();
+            List<AuditEntry> remaining = matches.stream()
+                    .filter(entry -> entry.revision().number() < before)
+                    .toList();
+            return new AuditPage.AuditSearchResponse(
+                    remaining.stream().limit(limit).map(AuditEntryInfo::of).toList(),
+                    remaining.size() > limit
+                            ? remaining.get(limit - 1).revision().number()
+                            : null,
+                    matches.size(),
+                    all.stream().map(AuditEntry::action).distinct().sorted().toList(),
+                    read.staleFlag());
+        });
+    }
+
+    private static Query parseQuery(RestExchange exchange) {
+        Function<String, Optional<String>> parameter = name -> Optional.ofNullable(exchange.queryParam(name));
+        try {
+            return Query.ALL
+                    .text(exchange.queryParam("text"))
+                    .actor(exchange.queryParam("actor"))
+                    .subject(exchange.queryParam("subject"))
+                    .action(exchange.queryParam("action"))
+                    .rejected(parameter.apply("rejected").isEmpty() ? null : exchange.booleanParam("rejected"))
+                    .nodeLog(parameter.apply("nodes").isEmpty() ? null : exchange.booleanParam("nodes"))
+                    .since(parameter.apply("since").map(Instant::parse).orElse(null))
+                    .until(parameter.apply("until").map(Instant::parse).orElse(null));
+        } catch (DateTimeParseException e) {
+            throw invalid("'since' and 'until' must be RFC 3339 times, such as 2026-01-31T08:00:00Z");
+        } catch (IllegalArgumentException e) {
+            throw invalid(String.valueOf(e.getMessage()));
+        }
+    }
+}

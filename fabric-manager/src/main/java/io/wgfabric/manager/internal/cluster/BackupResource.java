@@ -1,0 +1,69 @@
+package io.wgfabric.manager.internal.cluster;
+
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.ADMIN;
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.BACKUP;
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.MANAGER;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.GET;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
+import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.overloaded;
+
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.core.internal.cluster.ClusterCommands.DownloadBackup;
+import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.state.FabricState;
+import io.wgfabric.manager.internal.rest.AuthFilter;
+import io.wgfabric.manager.internal.rest.RestApiDependencies;
+import io.wgfabric.manager.internal.rest.routing.ApiRoute;
+import io.wgfabric.manager.internal.rest.routing.ApiTag;
+import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.RestExchange;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Semaphore;
+
+/** Handles {@code GET /v1/backup}. The response is an encrypted copy of the latest quorum-confirmed state. */
+public final class BackupResource {
+    /** Allows only one backup at a time. A backup needs several times as much memory as the cluster state. */
+    private final Semaphore permit = new Semaphore(1);
+
+    private final RestApiDependencies context;
+    private final AsyncRestResponder support;
+    private final AuthFilter auth;
+
+    public BackupResource(RestApiDependencies context, AsyncRestResponder support, AuthFilter auth) {
+        this.auth = auth;
+        this.context = context;
+        this.support = support;
+    }
+
+    public List<ApiRoute> routes() {
+return List.of(
+// Managers already hold the full state and the sealing key.
+                route(GET, "/v1/backup", this::backup, BACKUP, ADMIN, MANAGER)
+                        .named(ApiTag.CLUSTER, "downloadBackup")
+                        .describedAs("Returns an encrypted backup of the latest cluster state.")
+                        .produces("application/octet-stream"));
+}
+
+
+    private void backup(RestExchange exchange) {
+        auth.rateLimitAudited(exchange.caller());
+        if (!permit.tryAcquire()) {
+            throw overloaded("another backup is in progress; retry later");
+        }
+        // The audit entry comes first, so that there is no download without one.
+        CompletionStage<FabricState> state = context.fabric()
+                .submit(
+                        exchange.actor(),
+                        new RequestId("backup:" + UUID.randomUUID()),
+                        new DownloadBackup())
+                .thenApply(CommandOutcome::orThrow)
+                .thenCompose(audited -> context.fabric().freshState());
+        support.respondWithBytes(exchange, state, this::seal, permit::release);
+    }
+
+    private byte[] seal(FabricState state) {
+        return context.keyring().backup(state, context.clock().instant());
+    }
+}

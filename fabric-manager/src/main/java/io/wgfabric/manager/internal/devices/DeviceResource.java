@@ -1,0 +1,167 @@
+package io.wgfabric.manager.internal.devices;
+
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.ADMIN;
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.ANYONE;
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.ITSELF;
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.MANAGER;
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.OPERATOR;
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.VIEWER;
+import static io.wgfabric.manager.internal.rest.routing.ApiParameter.path;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.GET;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.POST;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.PUT;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
+
+import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.api.node.AddDeviceRequest;
+import io.wgfabric.api.node.DeviceConfig;
+import io.wgfabric.core.internal.devices.DeviceMessages.DeviceImportRequest;
+import io.wgfabric.core.internal.devices.DeviceMessages.DeviceJoinRequest;
+import io.wgfabric.core.internal.devices.DeviceMessages.SetGatewaysRequest;
+import io.wgfabric.core.internal.devices.DeviceMessages;
+import io.wgfabric.core.internal.devices.DeviceService;
+import io.wgfabric.manager.client.model.AddDeviceResponse;
+import io.wgfabric.manager.internal.nodes.NodeResource;
+import io.wgfabric.manager.internal.rest.RestApiDependencies;
+import io.wgfabric.manager.internal.rest.routing.ApiParameter;
+import io.wgfabric.manager.internal.rest.routing.ApiRoute;
+import io.wgfabric.manager.internal.rest.routing.ApiTag;
+import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
+import io.wgfabric.manager.internal.rest.routing.RestExchange;
+import io.wgfabric.protocol.internal.crypto.CryptoException;
+import io.wgfabric.protocol.internal.crypto.PrivateKey;
+import io.wgfabric.protocol.internal.wire.GatewayKeys;
+import java.security.SecureRandom;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+
+/** REST endpoints for agentless WireGuard clients (devices). They add devices and configure their gateways. */
+public final class DeviceResource {
+    private static final ApiParameter NODE_ID = path("id", String.class, "ID or name of the node.");
+
+
+    private final RestApiDependencies context;
+    private final AsyncRestResponder support;
+
+    public DeviceResource(RestApiDependencies context, AsyncRestResponder support) {
+        this.context = context;
+        this.support = support;
+    }
+
+    public List<ApiRoute> routes() {
+return List.of(
+route(GET, "/v1/nodes/{id}/gateway-keys", this::gatewayKeys, ITSELF)
+                        .named(ApiTag.AGENT, "getGatewayKeys")
+                        .describedAs("Returns the WireGuard keys for a node's tunnels to agentless devices.")
+                        .parameter(NODE_ID)
+                        .returns(GatewayKeys.class),
+route(POST, "/v1/devices", this::add, OPERATOR, MANAGER)
+                        .named(ApiTag.DEVICES, "addDevice")
+                        .describedAs(
+                                "Adds a device (a node without an agent). Its configuration file is returned only once.")
+                        .accepts(AddDeviceRequest.class)
+                        .returns(201, AddDeviceResponse.class),
+route(POST, "/v1/devices/join", this::join, ANYONE)
+                        .named(ApiTag.DEVICES, "joinDevice")
+                        .describedAs("Adds a device (an agentless WireGuard client) using a join token.")
+                        .accepts(DeviceMessages.DeviceJoinRequest.class)
+                        .returns(201, AddDeviceResponse.class)
+                        .withoutIdempotencyKey()
+                        .failsWith(403, 409),
+route(POST, "/v1/devices/import", this::importServer, ADMIN, MANAGER)
+                        .named(ApiTag.DEVICES, "importDevices")
+                        .describedAs("Migrates an existing WireGuard server into the cluster."
+                                + " Its clients are added as agentless devices.")
+                        .accepts(DeviceMessages.DeviceImportRequest.class)
+                        .withoutIdempotencyKey()
+                        .returns(DeviceMessages.GatewayList.class),
+route(POST, "/v1/devices/import/preview", this::previewImport, ADMIN, MANAGER)
+                        .named(ApiTag.DEVICES, "previewDeviceImport")
+                        .describedAs("Validates an import without changing anything. Assumes that the gateways"
+                                + " advertise the routes, offer to be hubs and have freed the port.")
+                        .accepts(DeviceMessages.DeviceImportRequest.class)
+                        .withoutIdempotencyKey()
+                        .returns(DeviceMessages.DeviceImportPreview.class),
+route(GET, "/v1/gateways", this::listGateways, VIEWER, MANAGER)
+                        .named(ApiTag.DEVICES, "getGateways")
+                        .describedAs("Returns the gateways (nodes that accept agentless WireGuard clients)"
+                                + " and the endpoint that those clients connect to.")
+                        .returns(DeviceMessages.GatewayList.class),
+route(PUT, "/v1/gateways", this::setGateways, ADMIN, MANAGER)
+                        .named(ApiTag.DEVICES, "setGateways")
+                        .describedAs("Configures the gateways (nodes that accept agentless WireGuard clients).")
+                        .accepts(DeviceMessages.SetGatewaysRequest.class)
+                        .withoutIdempotencyKey()
+                        .returns(DeviceMessages.GatewayList.class));
+}
+
+
+    private void add(RestExchange exchange) {
+        AddDeviceRequest body = exchange.parseBody(AddDeviceRequest.class);
+        respond(exchange, body, key -> context.devices().add(exchange.actor(), exchange.requestId(), body, key));
+    }
+
+    private void join(RestExchange exchange) {
+        DeviceJoinRequest join = exchange.parseBody(DeviceJoinRequest.class);
+        String source = exchange.caller().remoteAddress();
+        respond(exchange, join.device(), key -> context.devices().join(join, exchange.requestId(), key, source));
+    }
+
+    private void respond(
+            RestExchange exchange, AddDeviceRequest body, Function<PublicKey, CompletionStage<DeviceConfig>> admit) {
+        PublicKey providedKey = body.publicKey();
+        PrivateKey generatedKey = PrivateKey.generate(new SecureRandom());
+        exchange.noStore();
+        PublicKey publicKey = providedKey == null ? generatedKey.publicKey() : providedKey;
+        support.respondAsync(exchange, admit.apply(publicKey), 201, config -> {
+            String file = new WireGuardClientConfigWriter(config, providedKey == null ? generatedKey : null).conf();
+            generatedKey.wipe();
+            String fileName = WireGuardClientConfigWriter.tunnelName(config.name()) + ".conf";
+            String qrCode =
+                    providedKey == null ? QrImage.of(file).map(QrImage::svg).orElse(null) : null;
+            FabricStateView view = context.fabric().view();
+            boolean pending = view.node(config.id()).filter(Node::isPending).isPresent();
+            return new AddDeviceResponse(config, fileName, file, qrCode, pending);
+        });
+    }
+
+    private void importServer(RestExchange exchange) {
+        DeviceImportRequest server = exchange.parseBody(DeviceImportRequest.class);
+        support.respondAsync(exchange, context.devices().importServer(exchange.actor(), exchange.requestId(), server));
+    }
+
+    private void previewImport(RestExchange exchange) {
+        DeviceImportRequest server = exchange.parseBody(DeviceImportRequest.class);
+        support.respondAsync(exchange, context.devices().previewImport(exchange.actor(), exchange.requestId(), server));
+    }
+
+    private void listGateways(RestExchange exchange) {
+        support.respondToRead(exchange, read -> DeviceService.list(read.view()));
+    }
+
+    private void setGateways(RestExchange exchange) {
+        SetGatewaysRequest body = exchange.parseBody(SetGatewaysRequest.class);
+        support.respondAsync(exchange, context.devices().setGateways(exchange.actor(), exchange.requestId(), body));
+    }
+
+    private void gatewayKeys(RestExchange exchange) {
+        Node node = NodeResource.find(context.fabric().view(), exchange.pathParam("id"));
+        exchange.noStore();
+        try {
+            GatewayKeys keys = context.devices()
+                    .keysFor(node.id())
+                    .orElseThrow(() -> new ProblemDetailsException(
+                            403,
+                            CommandRejection.Reason.NOT_ALLOWED,
+                            "only a gateway node may fetch the WireGuard keys for agentless devices"));
+            exchange.sendJson(200, keys);
+        } catch (CryptoException e) {
+            throw NodeResource.secretsUnavailable();
+        }
+    }
+}

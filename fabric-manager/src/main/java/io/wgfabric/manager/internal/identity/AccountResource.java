@@ -1,0 +1,242 @@
+package io.wgfabric.manager.internal.identity;
+
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.ACCOUNT;
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.ANYONE;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.DELETE;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.GET;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.POST;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
+
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.IdentityProvider;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.RemovedNode;
+import io.wgfabric.api.internal.state.User;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.identity.DefaultUserDirectory;
+import io.wgfabric.core.internal.identity.EnrollmentService;
+import io.wgfabric.core.internal.identity.IdentityCommands.RenewSignIn;
+import io.wgfabric.core.internal.nodes.NodeCommands.RemoveNode;
+import io.wgfabric.manager.internal.nodes.NodeInfoMapper;
+import io.wgfabric.manager.internal.rest.CsrfGuard;
+import io.wgfabric.manager.internal.rest.RestApiDependencies;
+import io.wgfabric.manager.internal.rest.WebUiAssets;
+import io.wgfabric.manager.internal.rest.messages.ApiRequests.SignInRequest;
+import io.wgfabric.manager.internal.rest.messages.UserMessages.AccountCredential;
+import io.wgfabric.manager.internal.rest.messages.UserMessages.NodeApproval;
+import io.wgfabric.manager.internal.rest.messages.UserMessages;
+import io.wgfabric.manager.internal.rest.routing.ApiParameter;
+import io.wgfabric.manager.internal.rest.routing.ApiRoute;
+import io.wgfabric.manager.internal.rest.routing.ApiTag;
+import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
+import io.wgfabric.manager.internal.rest.routing.RestExchange;
+import io.wgfabric.protocol.internal.wire.EnrollmentMessages.NodeSignIn;
+import io.wgfabric.protocol.internal.wire.EnrollmentMessages.NodeSignInRequest;
+import io.wgfabric.protocol.internal.wire.EnrollmentMessages.NodeSignInResult;
+import io.wgfabric.protocol.internal.wire.EnrollmentMessages;
+import io.wgfabric.protocol.internal.wire.HeartbeatResponse.SignInStatus;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/** REST endpoints with which users add, renew and remove their own nodes. They need no role. */
+public final class AccountResource {
+    private static final ApiParameter NODE =
+            ApiParameter.path("id", String.class, "ID or name of one of the user's nodes.");
+
+    private final RestApiDependencies context;
+    private final AsyncRestResponder support;
+    private final EnrollmentService enrollment;
+    private final NodeSignInBroker broker;
+
+    public AccountResource(RestApiDependencies context, AsyncRestResponder support, OidcAuthenticator oidc) {
+        this.context = context;
+        this.support = support;
+        enrollment = new EnrollmentService(context.fabric(), context.keyring());
+        broker = new NodeSignInBroker(context.fabric(), oidc, enrollment);
+    }
+
+    public List<ApiRoute> routes() {
+        return List.of(
+                route(POST, "/v1/join/sign-in", this::startSignIn, ANYONE)
+                        .named(ApiTag.AGENT, "startNodeSignIn")
+                        .describedAs("Starts the sign-in with which a user approves a new node, or renews one.")
+                        .accepts(NodeSignInRequest.class)
+                        .returns(NodeSignIn.class)
+                        .withoutIdempotencyKey()
+                        .failsWith(403, 424),
+                route(POST, "/v1/join/sign-in/result", this::pollSignIn, ANYONE)
+                        .named(ApiTag.AGENT, "pollNodeSignIn")
+                        .describedAs("Returns whether a user has approved the node, and the join token of a new one.")
+                        .accepts(EnrollmentMessages.NodeSignInPoll.class)
+                        .returns(NodeSignInResult.class)
+                        .withoutIdempotencyKey()
+                        .failsWith(401, 403, 409, 424),
+                route(POST, "/v1/account/sign-in", this::signIn, ANYONE)
+                        .named(ApiTag.ACCOUNT, "signInToAccount")
+                        .describedAs("Exchanges the identity provider's code for a credential that lasts 15 minutes.")
+                        .accepts(SignInRequest.class)
+                        .returns(AccountCredential.class)
+                        .withoutIdempotencyKey()
+                        .failsWith(401, 403, 424),
+                route(GET, "/v1/account", this::show, ACCOUNT)
+                        .named(ApiTag.ACCOUNT, "getAccount")
+                        .describedAs("Returns the signed-in user and their nodes.")
+                        .returns(UserMessages.Account.class),
+                route(POST, "/v1/account/approvals/preview", this::previewApproval, ACCOUNT)
+                        .named(ApiTag.ACCOUNT, "previewNodeApproval")
+                        .describedAs("Describes the node that asks for approval.")
+                        .accepts(UserMessages.NodeApprovalRequest.class)
+                        .returns(NodeApproval.class)
+                        .withoutIdempotencyKey(),
+                route(POST, "/v1/account/approvals", this::approve, ACCOUNT)
+                        .named(ApiTag.ACCOUNT, "approveOwnNode")
+                        .describedAs("Approves a node, which then belongs to the user.")
+                        .accepts(UserMessages.NodeApprovalRequest.class)
+                        .withoutIdempotencyKey()
+                        .failsWith(409),
+                route(POST, "/v1/account/device-tokens", this::enrollDevice, ACCOUNT)
+                        .named(ApiTag.ACCOUNT, "enrollOwnDevice")
+                        .describedAs("Creates a single-use join token for a device that will belong to the user.")
+                        .returns(201, EnrollmentMessages.EnrollmentToken.class),
+                route(POST, "/v1/account/nodes/{id}/renew", this::renew, ACCOUNT)
+                        .named(ApiTag.ACCOUNT, "renewOwnNode")
+                        .describedAs("Restarts the lifetime of one of the user's nodes.")
+                        .parameter(NODE)
+                        .returns(UserMessages.Account.class),
+                route(DELETE, "/v1/account/nodes/{id}", this::remove, ACCOUNT)
+                        .named(ApiTag.ACCOUNT, "removeOwnNode")
+                        .describedAs("Permanently removes one of the user's nodes.")
+                        .parameter(NODE)
+                        .returns(UserMessages.Account.class));
+    }
+
+    private void startSignIn(RestExchange exchange) {
+        String page = CsrfGuard.origin(exchange) + WebUiAssets.PATH;
+        respondWithSecret(
+                exchange,
+                broker.start(
+                        exchange.parseBody(NodeSignInRequest.class),
+                        page,
+                        exchange.caller().remoteAddress()));
+    }
+
+    private void pollSignIn(RestExchange exchange) {
+        String secret =
+                exchange.parseBody(EnrollmentMessages.NodeSignInPoll.class).secret();
+        respondWithSecret(exchange, broker.poll(secret, exchange.caller().remoteAddress()));
+    }
+
+    private void signIn(RestExchange exchange) {
+        SignInRequest body = exchange.parseBody(SignInRequest.class);
+        respondWithSecret(
+                exchange,
+                broker.redeem(
+                        WebUiSessionResource.requireAttempt(exchange, body),
+                        body,
+                        exchange.caller().remoteAddress()));
+    }
+
+    private void respondWithSecret(RestExchange exchange, CompletionStage<?> response) {
+        support.respondInline(exchange.noStore(), response, 200, body -> body);
+    }
+
+    private void show(RestExchange exchange) {
+        support.respondToRead(exchange.noStore(), read -> account(exchange, read.view()));
+    }
+
+    private UserMessages.Account account(RestExchange exchange, FabricStateView view) {
+        User user = DefaultUserDirectory.find(view, exchange.actor().id());
+        return new UserMessages.Account(
+                DefaultUserDirectory.describer(view).apply(user),
+                view.cluster()
+                        .map(Cluster::provider)
+                        .map(IdentityProvider::nodes)
+                        .map(IdentityProvider.UserNodes::maxPerUser)
+                        .orElse(0),
+                ownNodes(exchange, view)
+                        .sorted(Comparator.comparing(Node::name))
+                        .map(node -> row(view, node))
+                        .toList());
+    }
+
+    private static Stream<Node> ownNodes(RestExchange exchange, FabricStateView view) {
+        String user = exchange.actor().id();
+        return view.nodes().stream().filter(node -> node.isOwnedBy(user));
+    }
+
+    private UserMessages.OwnedNode row(FabricStateView view, Node node) {
+        Optional<SignInStatus> signIn =
+                SignInExpiry.of(view, node, context.fabric().time());
+        return new UserMessages.OwnedNode(
+                node.id(),
+                node.name(),
+                node.role(),
+                NodeInfoMapper.status(node, context.presence()),
+                node.addresses(),
+                context.presence()
+                        .last(node.id())
+                        .map(last -> last.heartbeat().os())
+                        .orElse(null),
+                node.joined(),
+                signIn.map(SignInStatus::expires).orElse(null),
+                node.isActive() && signIn.filter(SignInStatus::expiresSoon).isPresent());
+    }
+
+    private void previewApproval(RestExchange exchange) {
+        exchange.sendJson(200, broker.describe(exchange.actor(), approvalRequest(exchange)));
+    }
+
+    private void approve(RestExchange exchange) {
+        support.respondNoContent(exchange, broker.approve(exchange.actor(), approvalRequest(exchange)));
+    }
+
+    private static String approvalRequest(RestExchange exchange) {
+        return exchange.parseBody(UserMessages.NodeApprovalRequest.class).request();
+    }
+
+    private void enrollDevice(RestExchange exchange) {
+        RequestId request = exchange.requestId();
+        CompletionStage<String> token = context.devices()
+                .ensureGateways(false)
+                .thenCompose(view -> enrollment.enrollDevice(exchange.actor(), request));
+        support.respondAsync(exchange.noStore(), token, 201, EnrollmentMessages.EnrollmentToken::new);
+    }
+
+    private void renew(RestExchange exchange) {
+        change(exchange, RenewSignIn::new);
+    }
+
+    private void remove(RestExchange exchange) {
+        change(exchange, node -> new RemoveNode(node, MessageCode.REMOVED_BY_OWNER.with()));
+    }
+
+    /** Another user's node is not found, so that its name is not revealed. */
+    private void change(RestExchange exchange, Function<NodeId, Command> command) {
+        String idOrName = exchange.pathParam("id");
+        FabricStateView current = context.fabric().view();
+        Node node = ownNodes(exchange, current)
+                .filter(own ->
+                        own.id().text().equals(idOrName) || own.name().text().equals(idOrName))
+                .findFirst()
+                // The retry of a removal must get the original outcome.
+                .or(() -> Optional.of(idOrName)
+                        .filter(NodeId::isValid)
+                        .map(NodeId::new)
+                        .flatMap(current::removedNode)
+                        .map(RemovedNode::node)
+                        .filter(removed -> removed.isOwnedBy(exchange.actor().id())))
+                .orElseThrow(() ->
+                        new ProblemDetailsException(404, Reason.NODE_UNKNOWN, "you own no such node; reload the page"));
+        support.respondToCommand(exchange, command.apply(node.id()), 200, view -> account(exchange, view));
+    }
+}

@@ -1,0 +1,142 @@
+package io.wgfabric.manager.internal.identity;
+
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.ADMIN;
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.ANYONE;
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.MANAGER;
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.VIEWER;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.DELETE;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.GET;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.POST;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.PUT;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
+import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.validated;
+
+import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.IdentityProvider;
+import io.wgfabric.core.internal.identity.IdentityCommands.SetIdentityProvider;
+import io.wgfabric.manager.internal.oidc.ProviderTrustManager;
+import io.wgfabric.manager.internal.rest.AuthFilter;
+import io.wgfabric.manager.internal.rest.messages.ApiRequests.IdentityProviderSettings;
+import io.wgfabric.manager.internal.rest.messages.ApiRequests;
+import io.wgfabric.manager.internal.rest.messages.ApiResponses.IdentityProviderResponse;
+import io.wgfabric.manager.internal.rest.messages.ApiResponses;
+import io.wgfabric.manager.internal.rest.messages.SignInMessages.UserTokenRequest;
+import io.wgfabric.manager.internal.rest.messages.SignInMessages.UserTokenResponse;
+import io.wgfabric.manager.internal.rest.messages.SignInMessages;
+import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
+import io.wgfabric.manager.internal.rest.routing.ApiRoute;
+import io.wgfabric.manager.internal.rest.routing.ApiTag;
+import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.RestExchange;
+import java.net.URI;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** REST endpoints for the identity provider's settings, and for signing in through it from the CLI. */
+public final class IdentityProviderResource {
+    private final AsyncRestResponder support;
+    private final AuthFilter auth;
+    private final OidcAuthenticator oidc;
+    private final Supplier<URI> webUi;
+
+    public IdentityProviderResource(
+            AsyncRestResponder support, AuthFilter auth, OidcAuthenticator oidc, Supplier<URI> webUi) {
+        this.support = support;
+        this.auth = auth;
+        this.oidc = oidc;
+        this.webUi = webUi;
+    }
+
+    public List<ApiRoute> routes() {
+return List.of(
+route(GET, "/v1/identity-provider", this::show, VIEWER, MANAGER)
+                        .named(ApiTag.OPERATORS, "getIdentityProvider")
+                        .describedAs("Returns the identity provider settings and the mapping from groups to roles.")
+                        .returns(ApiResponses.IdentityProviderResponse.class),
+route(PUT, "/v1/identity-provider", this::set, ADMIN)
+                        .named(ApiTag.OPERATORS, "setIdentityProvider")
+                        .describedAs("Sets the identity provider. Role changes apply"
+                                + " immediately, including to open sessions.")
+                        .query("dry-run", boolean.class, "Only report whether the request would change anything.")
+                        .accepts(ApiRequests.IdentityProviderSettings.class)
+                        .returns(ApiResponses.IdentityProviderResponse.class),
+route(DELETE, "/v1/identity-provider", this::remove, ADMIN)
+                        .named(ApiTag.OPERATORS, "removeIdentityProvider")
+                        .describedAs("Removes the identity provider, revoking access for all its users.")
+                        .returns(ApiResponses.IdentityProviderResponse.class),
+route(GET, "/v1/identity-provider/health", this::check, VIEWER, MANAGER)
+                        .named(ApiTag.OPERATORS, "checkIdentityProvider")
+                        .describedAs("Tests the identity provider from this manager.")
+                        .returns(SignInMessages.IdentityProviderHealth.class),
+route(POST, "/v1/sign-in/device", this::startDeviceSignIn, ANYONE)
+                        .named(ApiTag.SESSIONS, "startDeviceSignIn")
+                        .describedAs("Starts a sign-in that the user confirms in a browser.")
+                        .returns(SignInMessages.DeviceSignIn.class)
+                        .withoutIdempotencyKey()
+                        .failsWith(401, 424),
+route(POST, "/v1/sign-in/token", this::issueToken, ANYONE)
+                        .named(ApiTag.SESSIONS, "issueUserToken")
+                        .describedAs("Exchanges a device code for a user credential that lasts 12 hours.")
+                        .accepts(SignInMessages.UserTokenRequest.class)
+                        .returns(SignInMessages.UserTokenResponse.class)
+                        .withoutIdempotencyKey()
+                        .failsWith(401, 403, 424));
+}
+
+
+    private void show(RestExchange exchange) {
+        support.respondToRead(
+                exchange,
+                read -> toResponse(read.view().cluster().map(Cluster::provider).orElse(null), null));
+    }
+
+    private void set(RestExchange exchange) {
+        IdentityProviderSettings settings = exchange.parseBody(IdentityProviderSettings.class);
+        IdentityProvider provider = validated(settings::provider);
+        if (provider.ca() != null) {
+            validated(() -> ProviderTrustManager.context(provider.ca()));
+        }
+        String secret = settings.clientSecret();
+        if (exchange.booleanParam("dry-run")) {
+            support.respondToRead(
+                    exchange, read -> toResponse(provider, !oidc.store().matches(provider, secret)));
+        } else {
+            CompletionStage<Void> stored = oidc.store().set(exchange.actor(), exchange.requestId(), provider, secret);
+            support.respondAsync(exchange, stored, 200, done -> toResponse(provider, null));
+        }
+    }
+
+    private void remove(RestExchange exchange) {
+        support.respondToCommand(exchange, new SetIdentityProvider(null), 200, view -> toResponse(null, null));
+    }
+
+    private static IdentityProviderResponse toResponse(@Nullable IdentityProvider provider, @Nullable Boolean changed) {
+        return new IdentityProviderResponse(provider == null ? null : IdentityProviderSettings.of(provider), changed);
+    }
+
+    private void check(RestExchange exchange) {
+        String caller = exchange.actor().id();
+        support.respondAsync(exchange, support.readLatest().thenCompose(read -> oidc.check(webUi.get(), caller)));
+    }
+
+    private void startDeviceSignIn(RestExchange exchange) {
+        support.respondInline(
+                exchange.noStore(), oidc.startDeviceSignIn(exchange.caller().remoteAddress()), 200, body -> body);
+    }
+
+    private void issueToken(RestExchange exchange) {
+        ApiCallerIdentity caller = exchange.caller();
+        CompletableFuture<UserTokenResponse> response = CompletableFuture.completedFuture(
+                        exchange.parseBody(UserTokenRequest.class))
+                .thenCompose(request -> oidc.pollDeviceSignIn(request.grant(), caller.remoteAddress()))
+                .whenComplete((issued, failure) -> {
+                    if (failure != null) {
+                        auth.recordRejection(caller, "POST /v1/sign-in/token");
+                    }
+                });
+        support.respondInline(exchange.noStore(), response, 200, body -> body);
+    }
+}

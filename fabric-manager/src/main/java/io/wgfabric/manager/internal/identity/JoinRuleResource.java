@@ -1,0 +1,116 @@
+package io.wgfabric.manager.internal.identity;
+
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.ADMIN;
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.ANYONE;
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.MANAGER;
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.VIEWER;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.GET;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.POST;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.PUT;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
+import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.validated;
+
+import io.wgfabric.api.CommandRejectedException;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.JoinRule.StoredJoinRule;
+import io.wgfabric.api.internal.state.JoinRule;
+import io.wgfabric.core.internal.audit.RejectedRequestAuditor;
+import io.wgfabric.core.internal.identity.EnrollmentService;
+import io.wgfabric.core.internal.identity.IdentityCommands.SetJoinRules;
+import io.wgfabric.core.internal.keys.ClusterKeyring;
+import io.wgfabric.core.internal.replica.FabricStateReplica;
+import io.wgfabric.manager.internal.oidc.ProviderTrustManager;
+import io.wgfabric.manager.internal.oidc.WorkloadJwt;
+import io.wgfabric.manager.internal.rest.messages.UserMessages;
+import io.wgfabric.manager.internal.rest.routing.ApiRoute;
+import io.wgfabric.manager.internal.rest.routing.ApiTag;
+import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.ProblemDetails;
+import io.wgfabric.manager.internal.rest.routing.RestExchange;
+import io.wgfabric.protocol.internal.wire.EnrollmentMessages;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+
+/** REST endpoints for join rules, and for the workloads that they admit. */
+public final class JoinRuleResource {
+    private final FabricStateReplica fabric;
+    private final ClusterKeyring keyring;
+    private final RejectedRequestAuditor rejections;
+    private final AsyncRestResponder support;
+    private final WorkloadAuthenticator authenticator;
+    private final EnrollmentService enrollment;
+
+    public JoinRuleResource(FabricStateReplica fabric, ClusterKeyring keyring, RejectedRequestAuditor rejections) {
+        this.fabric = fabric;
+        this.keyring = keyring;
+        this.rejections = rejections;
+        support = new AsyncRestResponder(fabric);
+        authenticator = new WorkloadAuthenticator(rejections, fabric::time);
+        enrollment = new EnrollmentService(fabric, keyring);
+    }
+
+    public List<ApiRoute> routes() {
+        return List.of(
+                route(GET, "/v1/join-rules", this::list, VIEWER, MANAGER)
+                        .named(ApiTag.TOKENS, "listJoinRules")
+                        .describedAs("Lists the rules that admit workloads by the JWT of their platform.")
+                        .returns(UserMessages.JoinRulesResponse.class),
+                route(PUT, "/v1/join-rules", this::set, ADMIN)
+                        .named(ApiTag.TOKENS, "setJoinRules")
+                        .describedAs("Replaces all join rules. The nodes that they have admitted stay.")
+                        .accepts(UserMessages.SetJoinRulesRequest.class)
+                        .returns(UserMessages.JoinRulesResponse.class),
+                route(POST, "/v1/join/workload", this::exchange, ANYONE)
+                        .named(ApiTag.AGENT, "exchangeWorkloadToken")
+                        .describedAs("Exchanges a workload's JWT for a join token. Each JWT admits one node.")
+                        .accepts(EnrollmentMessages.WorkloadTokenRequest.class)
+                        .returns(EnrollmentMessages.EnrollmentToken.class)
+                        .withoutIdempotencyKey()
+                        .failsWith(403, 409, 424));
+    }
+
+    private void list(RestExchange exchange) {
+        support.respondToRead(exchange, read -> toResponse(read.view()));
+    }
+
+    private UserMessages.JoinRulesResponse toResponse(FabricStateView view) {
+        return new UserMessages.JoinRulesResponse(view.joinRules(), keyring.clusterPin());
+    }
+
+    private void set(RestExchange exchange) {
+        List<JoinRule> rules =
+                exchange.parseBody(UserMessages.SetJoinRulesRequest.class).rules();
+        for (JoinRule rule : rules) {
+            Optional.ofNullable(rule.jwks()).ifPresent(keys -> validated(() -> WorkloadJwt.parseKeys(keys)));
+            Optional.ofNullable(rule.ca()).ifPresent(ca -> validated(() -> ProviderTrustManager.context(ca)));
+        }
+        support.respondToCommand(exchange, new SetJoinRules(rules), 200, this::toResponse);
+    }
+
+    private void exchange(RestExchange exchange) {
+        String source = exchange.caller().remoteAddress();
+        WorkloadJwt jwt = authenticator.parse(
+                exchange.parseBody(EnrollmentMessages.WorkloadTokenRequest.class)
+                        .idToken(),
+                source);
+        CompletionStage<String> token = authenticator
+                .authenticate(jwt, fabric.view().joinRules(), source)
+                .thenCompose(rule -> admit(rule, jwt, source));
+        support.respondInline(exchange.noStore(), token, 200, EnrollmentMessages.EnrollmentToken::new);
+    }
+
+    private CompletionStage<String> admit(StoredJoinRule rule, WorkloadJwt jwt, String source) {
+        return enrollment
+                .admitWorkload(rule, jwt.hash(), jwt.describe("sub"), jwt.expires(), source)
+                .whenComplete((token, failure) -> {
+                    if (failure != null
+                            && ProblemDetails.unwrap(failure) instanceof CommandRejectedException rejected) {
+                        rejections.record(
+                                "workload join: rule " + rule.rule().name(),
+                                rejected.rejection().reason(),
+                                source);
+                    }
+                });
+    }
+}

@@ -1,0 +1,310 @@
+package io.wgfabric.manager.internal.identity;
+
+import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.rateLimited;
+
+import com.nimbusds.oauth2.sdk.pkce.CodeVerifier;
+import io.wgfabric.api.ApiProblemType;
+import io.wgfabric.api.internal.state.IdentityProvider;
+import io.wgfabric.core.internal.identity.IdentityProviderStore;
+import io.wgfabric.core.internal.replica.FabricStateReplica;
+import io.wgfabric.manager.internal.identity.WebUiSessionStore.SessionOwner;
+import io.wgfabric.manager.internal.oidc.OpenIdClient;
+import io.wgfabric.manager.internal.oidc.SignInRejectedException;
+import io.wgfabric.manager.internal.rest.messages.ApiRequests.SignInRequest;
+import io.wgfabric.manager.internal.rest.messages.SignInMessages.DeviceSignIn;
+import io.wgfabric.manager.internal.rest.messages.SignInMessages.IdentityProviderHealth;
+import io.wgfabric.manager.internal.rest.messages.SignInMessages.UserTokenResponse;
+import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
+import io.wgfabric.manager.internal.rest.routing.ProblemDetails;
+import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
+import io.wgfabric.manager.internal.storage.OperatorCredentialFile;
+import io.wgfabric.protocol.internal.ratelimit.PerIpQuota;
+import io.wgfabric.protocol.internal.ratelimit.RateLimiter;
+import java.io.IOException;
+import java.net.URI;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Signs users in with the cluster's OpenID Connect provider, and authenticates their sessions. The managers run the
+ * device authorization flow (RFC 8628) on behalf of the CLI, which therefore needs neither the client secret nor a
+ * connection to the provider.
+ *
+ * <p>No method blocks. Anyone can attempt a sign-in, so the requests to the provider have threads of their own, and
+ * each source address has a share of them. Thread-safe.
+ */
+public final class OidcAuthenticator implements AutoCloseable {
+    public static final SealedTokenType<UserSessions.Session> SESSION =
+            new SealedTokenType<>(OperatorCredentialFile.SESSION_PREFIX, UserSessions.Session.class);
+    private static final SealedTokenType<DeviceGrant> DEVICE_CODE =
+            new SealedTokenType<>("wgfdevice.", DeviceGrant.class);
+
+    /** The maximum burst of sign-ins, and again of polls, that one source address can send to the provider. */
+    public static final int SOURCE_BURST = 30;
+
+    public static final double SOURCE_PER_SECOND = 2;
+
+    /** The maximum burst of polls for one device code. The rate is the default of RFC 8628 section 3.2. */
+    private static final int POLL_BURST = 4;
+
+    private static final double POLLS_PER_SECOND = 1 / 5.0;
+
+    private static final int MAX_SIGN_INS = 64;
+    private static final int MAX_SIGN_INS_PER_SOURCE = 4;
+
+    static final ThreadFactory THREADS = task -> {
+        Thread thread = new Thread(task, "fabric-sign-in");
+        thread.setDaemon(true);
+        return thread;
+    };
+
+    private final IdentityProviderStore store;
+    private final InstantSource clock;
+    private final UserSessions sessions;
+    private final RateLimiter sourceLimiter;
+
+    /** Separate, so that waiting nodes leave room for the browsers at the same address. */
+    private final RateLimiter sourcePollLimiter = new RateLimiter(System::nanoTime, SOURCE_BURST, SOURCE_PER_SECOND);
+
+    private final RateLimiter pollLimiter = new RateLimiter(System::nanoTime, POLL_BURST, POLLS_PER_SECOND);
+    private final AtomicReference<@Nullable RelyingParty> current = new AtomicReference<>();
+
+    /** Limits anonymous callers, by source address. */
+    private final PerIpQuota signInQuota = new PerIpQuota(MAX_SIGN_INS, MAX_SIGN_INS_PER_SOURCE);
+
+    /** Limits known callers, by ID. */
+    private final PerIpQuota userQuota = new PerIpQuota(MAX_SIGN_INS, MAX_SIGN_INS_PER_SOURCE);
+
+    /** Bounded by the quotas. */
+    private final ExecutorService signInExecutor = Executors.newCachedThreadPool(THREADS);
+
+    public OidcAuthenticator(
+            FabricStateReplica fabric, IdentityProviderStore store, RateLimiter sourceLimiter, InstantSource clock) {
+        this.sourceLimiter = sourceLimiter;
+        this.store = store;
+        this.clock = clock;
+        sessions = new UserSessions(fabric, store);
+    }
+
+    UserSessions sessions() {
+        return sessions;
+    }
+
+    public IdentityProviderStore store() {
+        return store;
+    }
+
+    private <T> CompletableFuture<T> withProvider(Step<RelyingParty, CompletableFuture<T>> action) {
+        IdentityProvider provider = store.provider().orElse(null);
+        if (provider == null) {
+            return CompletableFuture.failedFuture(new SignInRejectedException(
+                    "this cluster has no identity provider; request an operator credential file from an admin"));
+        }
+        return CompletableFuture.completedFuture(partyFor(provider)).thenCompose(unchecked(action));
+    }
+
+    RelyingParty partyFor(IdentityProvider provider) {
+        return Objects.requireNonNull(
+                current.updateAndGet(old -> old != null && old.provider().equals(provider) ? old : newParty(provider)));
+    }
+
+    /** Runs a blocking step of a sign-in, which counts against the quota of its source address. */
+    <T> CompletableFuture<T> signInStep(String remoteAddress, Step<RelyingParty, T> step) {
+        return sourceLimiter.tryAcquire(remoteAddress)
+                ? orProblem(offload(signInQuota, remoteAddress, step))
+                : CompletableFuture.failedFuture(
+                        rateLimited("too many sign-in attempts from your address; retry later"));
+    }
+
+    /**
+     * Runs a step that polls for a device code. A poll that comes too early gets {@code pending}, and the provider is
+     * not asked.
+     */
+    <T> CompletableFuture<T> pollStep(String remoteAddress, DeviceGrant grant, T pending, Step<RelyingParty, T> step) {
+        return pollLimiter.tryAcquire(grant.verifier()) && sourcePollLimiter.tryAcquire(remoteAddress)
+                ? orProblem(offload(signInQuota, remoteAddress, step))
+                : CompletableFuture.completedFuture(pending);
+    }
+
+    private RelyingParty newParty(IdentityProvider provider) {
+        return new RelyingParty(provider, new ProviderKeyCache(provider, () -> store.clientSecret(provider), clock));
+    }
+
+    /** Authenticates a caller that presents a {@link #SESSION}. */
+    public ApiCallerIdentity authenticate(String token, String remoteAddress) {
+        return store.provider()
+                .flatMap(provider -> SESSION.open(store.sessionCipher(), provider, token))
+                .map(session -> sessions.resolve(session, remoteAddress))
+                .orElseGet(() -> UserSessions.ended(
+                        remoteAddress,
+                        "this sign-in is invalid, or the cluster's identity provider or keys have changed"));
+    }
+
+    public CompletableFuture<URI> authorizationUri(OpenIdClient.SignInAttempt attempt) {
+        return orProblem(
+                party -> party.keys().client().thenApply(unchecked(client -> client.authorizationUri(attempt))));
+    }
+
+    /** Completes a browser sign-in by exchanging its authorization code. Fails if the user has no role. */
+    public CompletableFuture<SessionOwner> redeem(
+            OpenIdClient.SignInAttempt attempt, SignInRequest response, String remoteAddress) {
+        return signInStep(remoteAddress, party -> {
+            OpenIdClient.Tokens tokens = party.client().redeem(attempt, response);
+            return new OidcSessionOwner(
+                    sessions.open(party, tokens, attempt.nonce(), UserSessions.Scope.ROLE, remoteAddress),
+                    party.provider());
+        });
+    }
+
+    /** Starts a CLI sign-in. */
+    public CompletableFuture<DeviceSignIn> startDeviceSignIn(String remoteAddress) {
+        return signInStep(remoteAddress, party -> {
+            String verifier = new CodeVerifier().getValue();
+            DeviceSignIn signIn = party.client().authorizeDevice(verifier);
+            return signIn.withDeviceCode(DEVICE_CODE.seal(
+                    store.sessionCipher(), party.provider(), new DeviceGrant(signIn.deviceCode(), verifier)));
+        });
+    }
+
+    /** Asks the provider at most once whether the user has confirmed a CLI sign-in. */
+    public CompletableFuture<UserTokenResponse> pollDeviceSignIn(String deviceCode, String remoteAddress) {
+        DeviceGrant grant = store.provider()
+                .flatMap(provider -> DEVICE_CODE.open(store.sessionCipher(), provider, deviceCode))
+                .orElseThrow(() -> new ProblemDetailsException(
+                        401,
+                        ApiProblemType.UNAUTHENTICATED,
+                        "this sign-in is invalid, or the cluster's identity provider or keys have changed"));
+        return pollStep(
+                remoteAddress,
+                grant,
+                UserTokenResponse.retry(UserTokenResponse.PENDING),
+                party -> pollProvider(party, grant, remoteAddress));
+    }
+
+    private UserTokenResponse pollProvider(RelyingParty party, DeviceGrant grant, String remoteAddress)
+            throws IOException {
+        OpenIdClient.Tokens tokens;
+        try {
+            tokens = party.client().pollDevice(grant.deviceCode(), grant.verifier());
+        } catch (SignInRejectedException e) {
+            if (e.code().equals(UserTokenResponse.PENDING) || e.code().equals(UserTokenResponse.SLOW_DOWN)) {
+                return UserTokenResponse.retry(e.code());
+            }
+            throw e;
+        } catch (IOException e) {
+            return UserTokenResponse.retry(String.valueOf(e.getMessage()));
+        }
+        UserSessions.Session session = sessions.open(party, tokens, null, UserSessions.Scope.ROLE, remoteAddress);
+        return new UserTokenResponse(
+                SESSION.seal(store.sessionCipher(), party.provider(), session),
+                WebUiSessionStore.MAX_LIFETIME.toSeconds(),
+                null);
+    }
+
+    /** Tests the provider from this manager, bypassing the cache. */
+    public CompletableFuture<IdentityProviderHealth> check(URI redirectUri, String callerId) {
+        if (store.provider().isEmpty()) {
+            return CompletableFuture.completedFuture(new IdentityProviderHealth(null, null, List.of()));
+        }
+        return orProblem(offload(userQuota, callerId, party -> {
+            IdentityProvider provider = party.provider();
+            try {
+                List<String> warnings =
+                        new ArrayList<>(OpenIdClient.discover(provider, () -> store.clientSecret(provider))
+                                .check(redirectUri));
+                if (party.lacksRefreshTokens()) {
+                    warnings.add(RelyingParty.NO_REFRESH_TOKEN);
+                }
+                return new IdentityProviderHealth(provider.issuer(), null, warnings);
+            } catch (IOException e) {
+                return new IdentityProviderHealth(provider.issuer(), e.getMessage(), List.of());
+            }
+        }));
+    }
+
+    /** Moves a blocking step to a thread of its own, which counts against the caller's quota. */
+    private <T> Step<RelyingParty, CompletableFuture<T>> offload(
+            PerIpQuota quota, String caller, Step<RelyingParty, T> step) {
+        return party -> {
+            if (!quota.tryAcquire(caller, 1)) {
+                throw rateLimited("too many sign-in attempts are in progress; retry later");
+            }
+            return CompletableFuture.completedFuture(party)
+                    .thenApplyAsync(unchecked(step), signInExecutor)
+                    .whenComplete((result, failure) -> quota.release(caller, 1));
+        };
+    }
+
+    private <T> CompletableFuture<T> orProblem(Step<RelyingParty, CompletableFuture<T>> action) {
+        return withProvider(action).exceptionally(failure -> {
+            throw toProblem(failure);
+        });
+    }
+
+    private static RuntimeException toProblem(Throwable failure) {
+        Throwable cause = ProblemDetails.unwrap(failure);
+        if (cause instanceof SignInRejectedException) {
+            return new ProblemDetailsException(401, ApiProblemType.UNAUTHENTICATED, String.valueOf(cause.getMessage()));
+        }
+        return cause instanceof IOException
+                ? new ProblemDetailsException(
+                        424,
+                        ApiProblemType.PROVIDER_FAILED,
+                        cause.getMessage() + "; operator credential files still work")
+                : new CompletionException(cause);
+    }
+
+    interface Step<T, R> {
+        R apply(T input) throws IOException;
+    }
+
+    private static <T, R> Function<T, R> unchecked(Step<T, R> step) {
+        return input -> {
+            try {
+                return step.apply(input);
+            } catch (IOException e) {
+                throw new CompletionException(e);
+            }
+        };
+    }
+
+    /** A user with a web UI session. */
+    private final class OidcSessionOwner implements SessionOwner {
+        private final UserSessions.Session session;
+        private final String binding;
+
+        OidcSessionOwner(UserSessions.Session session, IdentityProvider provider) {
+            this.session = session;
+            binding = SealedTokenType.binding(provider);
+        }
+
+        @Override
+        public String id() {
+            return session.user();
+        }
+
+        @Override
+        public ApiCallerIdentity toCaller(String remoteAddress) {
+            return store.provider().map(SealedTokenType::binding).equals(Optional.of(binding))
+                    ? sessions.resolve(session, remoteAddress)
+                    : new ApiCallerIdentity.Anonymous(
+                            remoteAddress, "the cluster's identity provider has changed; sign in again");
+        }
+    }
+
+    @Override
+    public void close() {
+        signInExecutor.shutdownNow();
+    }
+}

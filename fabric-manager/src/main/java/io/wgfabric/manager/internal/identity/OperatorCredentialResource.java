@@ -1,0 +1,168 @@
+package io.wgfabric.manager.internal.identity;
+
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.ADMIN;
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.MANAGER;
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.VIEWER;
+import static io.wgfabric.manager.internal.rest.routing.ApiParameter.path;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.DELETE;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.GET;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.POST;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
+import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.validated;
+
+import io.wgfabric.api.CommandRejectedException;
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.Operator;
+import io.wgfabric.api.internal.state.OperatorId;
+import io.wgfabric.api.internal.state.User;
+import io.wgfabric.api.node.ManagerEndpoints;
+import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.identity.DefaultUserDirectory;
+import io.wgfabric.core.internal.identity.IdentityCommands.CreateOperator;
+import io.wgfabric.core.internal.identity.IdentityCommands.RevokeOperator;
+import io.wgfabric.core.internal.keys.ClusterKeyring;
+import io.wgfabric.manager.internal.rest.RestApiDependencies;
+import io.wgfabric.manager.internal.rest.messages.ApiRequests.CreateOperatorRequest;
+import io.wgfabric.manager.internal.rest.messages.ApiRequests;
+import io.wgfabric.manager.internal.rest.messages.CreateOperatorResponse;
+import io.wgfabric.manager.internal.rest.messages.OperatorInfo;
+import io.wgfabric.manager.internal.rest.messages.UserMessages;
+import io.wgfabric.manager.internal.rest.routing.ApiRoute;
+import io.wgfabric.manager.internal.rest.routing.ApiTag;
+import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.RestExchange;
+import io.wgfabric.protocol.internal.crypto.Certificates;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+
+/** REST endpoints for operator credentials. */
+public final class OperatorCredentialResource {
+
+    private final RestApiDependencies context;
+    private final AsyncRestResponder support;
+
+    public OperatorCredentialResource(RestApiDependencies context, AsyncRestResponder support) {
+        this.context = context;
+        this.support = support;
+    }
+
+    public List<ApiRoute> routes() {
+return List.of(
+route(POST, "/v1/operators", this::create, ADMIN, MANAGER)
+                        .named(ApiTag.OPERATORS, "createOperator")
+                        .describedAs("Creates an API credential for a person or program."
+                                + " The caller generates the secret and sends only its hash.")
+                        .accepts(ApiRequests.CreateOperatorRequest.class)
+                        .returns(201, CreateOperatorResponse.class),
+route(GET, "/v1/operators", this::list, VIEWER, MANAGER)
+                        .named(ApiTag.OPERATORS, "listOperators")
+                        .describedAs("Lists operator credentials, ordered by ID.")
+                        .returnsPage(OperatorInfo.class),
+route(GET, "/v1/operators/{operator}/created", this::listCreated, VIEWER, MANAGER)
+                        .named(ApiTag.OPERATORS, "listCreatedByOperator")
+                        .describedAs("Lists what a credential has created that still grants access.")
+                        .parameter(path(
+                                "operator", String.class, "Name of the operator, or its ID, even after a revocation."))
+                        .returns(UserMessages.AccessItemList.class),
+route(DELETE, "/v1/operators/{operator}", this::revoke, ADMIN)
+                        .named(ApiTag.OPERATORS, "revokeOperator")
+                        .describedAs("Revokes an operator credential by ID or name.")
+                        .parameter(path("operator", String.class, "ID or name of the operator.")));
+}
+
+
+    private void create(RestExchange exchange) {
+        CreateOperatorRequest body = exchange.parseBody(CreateOperatorRequest.class);
+        Operator operator = validated(body::operator);
+        Duration ttl = body.ttlSeconds() == null ? null : Duration.ofSeconds(body.ttlSeconds());
+        support.respondToCommand(
+                exchange,
+                new CreateOperator(operator, body.owner(), ttl, body.description()),
+                201,
+                view -> createdResponse(operator, view));
+    }
+
+    private void list(RestExchange exchange) {
+        support.respondToRead(exchange, read -> {
+            Stream<Operator> operators = read.view().operators().stream();
+            return exchange.page(
+                    read, operators, operator -> operator.id().text(), operator -> row(operator, read.view()));
+        });
+    }
+
+    private OperatorInfo row(Operator operator, FabricStateView view) {
+        String owner = Optional.ofNullable(operator.owner())
+                .flatMap(view::user)
+                .map(User::name)
+                .orElse(null);
+        return new OperatorInfo(
+                operator.id(),
+                operator.name(),
+                operator.role().text(),
+                operator.tags(),
+                owner,
+                operator.expires(),
+                context.credentialUses().provenanceOf(operator),
+                view.credentialProblem(operator).map(Message::toString).orElse(null));
+    }
+
+    private void listCreated(RestExchange exchange) {
+        String idOrName = exchange.pathParam("operator");
+        support.respondToRead(exchange, read -> {
+            String id = OperatorId.isValid(idOrName)
+                    ? idOrName
+                    : findByName(read.view(), idOrName).text();
+            return new UserMessages.AccessItemList(DefaultUserDirectory.inventoryOf(
+                    read.view(), id, false, context.fabric().time()));
+        });
+    }
+
+    private void revoke(RestExchange exchange) {
+        RequestId requestId = exchange.requestId();
+        CompletionStage<CommandOutcome> outcome = resolveId(exchange.pathParam("operator"))
+                .thenCompose(id -> context.fabric().submit(exchange.actor(), requestId, new RevokeOperator(id)));
+        support.respondNoContent(exchange, outcome.thenApply(CommandOutcome::orThrow));
+    }
+
+    /** Resolves an operator ID or name. An ID is not checked, so that a retried command gets the original response. */
+    private CompletionStage<OperatorId> resolveId(String idOrName) {
+        return OperatorId.isValid(idOrName)
+                ? CompletableFuture.completedFuture(new OperatorId(idOrName))
+                : support.readLatest().thenApply(read -> findByName(read.view(), idOrName));
+    }
+
+    private static OperatorId findByName(FabricStateView view, String name) {
+        return view.operators().stream()
+                .filter(operator -> operator.name().equals(name))
+                .map(Operator::id)
+                .findFirst()
+                .orElseThrow(() -> new CommandRejectedException(new CommandRejection(
+                        Reason.OPERATOR_UNKNOWN, "operator not found; see 'fabric operator list'")));
+    }
+
+    private CreateOperatorResponse createdResponse(Operator operator, FabricStateView view) {
+        ClusterKeyring keyring = context.keyring();
+        return new CreateOperatorResponse(
+                operator.id(),
+                operator.name(),
+                operator.role().text(),
+                keyring.cluster(),
+                view.managers().stream()
+                        .filter(Node::isActive)
+                        .map(Node::services)
+                        .filter(Objects::nonNull)
+                        .map(ManagerEndpoints::api)
+                        .toList(),
+                Certificates.encode(keyring.ca().certificate()));
+    }
+}

@@ -1,0 +1,177 @@
+package io.wgfabric.manager.internal.identity;
+
+import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.rateLimited;
+
+import io.wgfabric.api.ApiProblemType;
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.UnavailableException;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.Message;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.internal.MessageCode;
+import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.IdentityProvider;
+import io.wgfabric.api.internal.state.ProviderAccount;
+import io.wgfabric.api.internal.state.User;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.OperatorRole;
+import io.wgfabric.core.internal.command.CommandOutcome;
+import io.wgfabric.core.internal.identity.IdentityCommands.SignInUser;
+import io.wgfabric.core.internal.identity.IdentityProviderStore;
+import io.wgfabric.core.internal.replica.FabricStateReplica;
+import io.wgfabric.manager.internal.oidc.OpenIdClient.Tokens;
+import io.wgfabric.manager.internal.oidc.SignInRejectedException;
+import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
+import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
+import io.wgfabric.protocol.internal.ratelimit.RateLimiter;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Objects;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Records sign-ins, and resolves the sessions that they open. A session only names a user. Its role comes from the
+ * user's record, which {@link UserRecheckController} keeps current, so sessions never contact the provider.
+ * Thread-safe.
+ */
+final class UserSessions {
+    /** The maximum burst of sign-ins per user. Each is an entry in the audit log. */
+    private static final int SIGN_IN_BURST = 60;
+
+    private static final double SIGN_INS_PER_SECOND = 1 / 60.0;
+
+    /** A role is too powerful for {@link IdentityProvider#maxUnconfirmed}, so it outlasts only one failed recheck. */
+    private static final int RECHECKS_PER_ROLE = 2;
+
+    /** What a session is for. */
+    enum Scope {
+        /** The web UI or the CLI, with the user's role. */
+        ROLE(WebUiSessionStore.MAX_LIFETIME),
+        /** The user's own nodes. */
+        OWN_NODES(Duration.ofMinutes(15));
+
+        private final Duration lifetime;
+
+        Scope(Duration lifetime) {
+            this.lifetime = lifetime;
+        }
+    }
+
+    /** @param signIn the revision of the sign-in that opened it */
+    record Session(String user, Scope scope, Revision signIn, Instant expires) {}
+
+    private final FabricStateReplica fabric;
+    private final IdentityProviderStore store;
+    private final RateLimiter signIns = new RateLimiter(System::nanoTime, SIGN_IN_BURST, SIGN_INS_PER_SECOND);
+
+    UserSessions(FabricStateReplica fabric, IdentityProviderStore store) {
+        this.fabric = fabric;
+        this.store = store;
+    }
+
+    /**
+     * Verifies the tokens of a sign-in and stores its refresh token, which only the Raft leader uses from now on.
+     * Blocks.
+     *
+     * @param nonce null in the device flow
+     */
+    Session open(RelyingParty party, Tokens tokens, @Nullable String nonce, Scope scope, String source)
+            throws IOException {
+        IdentityProvider provider = party.provider();
+        VerifiedUser verified = party.verifySignIn(tokens, nonce);
+        if (scope == Scope.OWN_NODES && tokens.refreshToken() == null) {
+            throw new SignInRejectedException(
+                    "the account could not be rechecked later, because " + RelyingParty.NO_REFRESH_TOKEN);
+        }
+        OperatorRole role =
+                scope == Scope.ROLE ? provider.roleFor(verified.groups()).orElse(null) : null;
+        var claimed = new Actor.User(provider.issuer(), verified.subject(), verified.name(), role);
+        CommandOutcome outcome = record(Actor.user(claimed, source), verified, tokens.refreshToken());
+        if (scope == Scope.ROLE && role == null) {
+            throw new SignInRejectedException(verified.name()
+                    + " is in no group that has a role in this cluster; signIn.roles maps no value of the '"
+                    + provider.groupsClaim() + "' claim: " + verified.groups());
+        }
+        Revision revision = outcome.orThrow().revision();
+        User user = fabric.view().user(claimed.id()).orElseThrow();
+        Message problem = scope == Scope.ROLE ? user.accountProblem(provider) : user.accessProblem(provider);
+        if (problem != null) {
+            throw new ProblemDetailsException(403, Reason.NOT_ALLOWED, problem.toString());
+        }
+        return new Session(user.id(), scope, revision, fabric.time().plus(scope.lifetime));
+    }
+
+    private CommandOutcome record(Actor user, VerifiedUser verified, @Nullable String refreshToken) {
+        if (!signIns.tryAcquire(user.id())) {
+            throw rateLimited("too many sign-ins by this user; retry in a few minutes");
+        }
+        Bytes sealed = refreshToken == null ? null : store.sealRefreshToken(user.id(), refreshToken);
+        var command = new SignInUser(user.id(), verified.groups(), sealed, verified.nameVerified());
+        return fabric.submit(user, new RequestId("sign-in:" + UUID.randomUUID()), command)
+                .toCompletableFuture()
+                .join();
+    }
+
+    /**
+     * Returns the caller that a session stands for, which is anonymous if the session has ended.
+     *
+     * @throws ProblemDetailsException if the provider has not confirmed the role recently; the session then continues
+     * @throws UnavailableException if this manager has not learned of the sign-in yet
+     */
+    ApiCallerIdentity resolve(Session session, String source) {
+        FabricStateView view = fabric.view();
+        if (view.revision().compareTo(session.signIn()) < 0) {
+            throw new UnavailableException("this manager's state is older than the sign-in; retry later", false, null);
+        }
+        IdentityProvider provider = view.cluster().map(Cluster::provider).orElse(null);
+        User user = view.user(session.user()).orElse(null);
+        ProviderAccount account = user == null ? null : user.account();
+        Message problem = user == null ? null : user.accountProblem(provider);
+        if (problem != null) {
+            return user != null && problem.equals(MessageCode.USER_NOT_CONFIRMED.with(user.name()))
+                    ? ended(source, problem.toString())
+                    : new ApiCallerIdentity.Anonymous(source, problem.toString());
+        }
+        if (provider == null
+                || user == null
+                || account == null
+                || session.signIn().compareTo(account.signedOut()) <= 0
+                || !fabric.time().isBefore(session.expires())) {
+            return ended(source, "session has expired");
+        }
+        if (session.scope() == Scope.OWN_NODES) {
+            return new ApiCallerIdentity.AccountUser(
+                    new Actor.User(user.issuer(), user.subject(), user.name(), null), source);
+        }
+        OperatorRole role = user.role(provider).orElse(null);
+        if (role == null) {
+            return new ApiCallerIdentity.Anonymous(
+                    source, user.name() + " is in no group that has a role in this cluster");
+        }
+        Instant confirmed = Objects.requireNonNullElse(account.lastConfirmed(), Instant.EPOCH);
+        if (fabric.time().isBefore(confirmed.plus(provider.recheck().multipliedBy(RECHECKS_PER_ROLE)))) {
+            return new ApiCallerIdentity.OidcUser(
+                    new Actor.User(user.issuer(), user.subject(), user.name(), role), source);
+        }
+        if (account.refreshToken() == null) {
+            return new ApiCallerIdentity.Anonymous(
+                    source, "session has expired because " + RelyingParty.NO_REFRESH_TOKEN);
+        }
+        throw new ProblemDetailsException(
+                424,
+                ApiProblemType.PROVIDER_FAILED,
+                "the identity provider has not confirmed " + user.name() + " since "
+                        + confirmed.truncatedTo(ChronoUnit.SECONDS)
+                        + ", or the managers have no quorum; operator credential files still work");
+    }
+
+    static ApiCallerIdentity ended(String source, String reason) {
+        return new ApiCallerIdentity.Anonymous(
+                source, reason + "; sign in again with 'fabric operator login' or in the web UI");
+    }
+}

@@ -1,0 +1,289 @@
+package io.wgfabric.manager.internal.identity;
+
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.ANYONE;
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.VIEWER;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.DELETE;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.GET;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.POST;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
+import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.invalid;
+
+import io.wgfabric.api.ApiProblemType;
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.IdentityProvider;
+import io.wgfabric.api.internal.state.OperatorId;
+import io.wgfabric.core.internal.identity.IdentityCommands.OpenSession;
+import io.wgfabric.core.internal.replica.FabricStateReplica;
+import io.wgfabric.manager.internal.oidc.OpenIdClient.SignInAttempt;
+import io.wgfabric.manager.internal.rest.AuthFilter;
+import io.wgfabric.manager.internal.rest.CsrfGuard;
+import io.wgfabric.manager.internal.rest.RestApiDependencies;
+import io.wgfabric.manager.internal.rest.WebUiAssets;
+import io.wgfabric.manager.internal.rest.messages.ApiRequests.SignInRequest;
+import io.wgfabric.manager.internal.rest.messages.ApiRequests;
+import io.wgfabric.manager.internal.rest.messages.ApiResponses.IdentityProviderInfo;
+import io.wgfabric.manager.internal.rest.messages.ApiResponses.SessionInfo;
+import io.wgfabric.manager.internal.rest.messages.ApiResponses.SignInLink;
+import io.wgfabric.manager.internal.rest.messages.ApiResponses.SignInOptions;
+import io.wgfabric.manager.internal.rest.messages.ApiResponses;
+import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
+import io.wgfabric.manager.internal.rest.routing.ApiRoute;
+import io.wgfabric.manager.internal.rest.routing.ApiTag;
+import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
+import io.wgfabric.manager.internal.rest.routing.RestExchange;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** REST endpoints for web UI sign-in and sign-out. Users sign in with a credential, a link or the identity provider. */
+public final class WebUiSessionResource {
+
+    private final RestApiDependencies context;
+    private final AsyncRestResponder support;
+    private final AuthFilter auth;
+    private final WebUiSessionStore sessions;
+    private final OidcAuthenticator oidc;
+
+    public WebUiSessionResource(
+            RestApiDependencies context,
+            AsyncRestResponder support,
+            AuthFilter auth,
+            WebUiSessionStore sessions,
+            OidcAuthenticator oidc) {
+        this.context = context;
+        this.support = support;
+        this.auth = auth;
+        this.sessions = sessions;
+        this.oidc = oidc;
+    }
+
+    public List<ApiRoute> routes() {
+return List.of(
+route(GET, "/v1/sign-in", this::signInOptions, ANYONE)
+                        .named(ApiTag.SESSIONS, "getSignInOptions")
+                        .describedAs("Returns the caller's sign-in status and the single sign-on settings.")
+                        .query("begin", String.class, "Use begin=browser to start single sign-on in a web browser.")
+                        .returns(ApiResponses.SignInOptions.class)
+                        .failsWith(424),
+route(POST, "/v1/sign-in", this::redeem, ANYONE)
+                        .named(ApiTag.SESSIONS, "signIn")
+                        .describedAs(
+                                "Signs in to the web UI with the code from a sign-in link or the identity provider.")
+                        .accepts(ApiRequests.SignInRequest.class)
+                        .returns(201, ApiResponses.SessionInfo.class)
+                        .withoutIdempotencyKey()
+                        .failsWith(401, 424),
+route(POST, "/v1/sign-in/links", this::createLink, VIEWER)
+                        .named(ApiTag.SESSIONS, "createSignInLink")
+                        .describedAs("Creates a single-use link that signs the caller in to this manager's web UI.")
+                        .returns(201, ApiResponses.SignInLink.class)
+                        .withoutIdempotencyKey(),
+route(POST, "/v1/session", this::open, VIEWER)
+                        .named(ApiTag.SESSIONS, "createSession")
+                        .describedAs("Signs the caller in to the web UI by setting a session cookie.")
+                        .returns(201, ApiResponses.SessionInfo.class)
+                        // Each request opens a new session.
+                        .withoutIdempotencyKey(),
+route(GET, "/v1/session", this::show, VIEWER)
+                        .named(ApiTag.SESSIONS, "getSession")
+                        .describedAs("Returns the current session.")
+                        .returns(ApiResponses.SessionInfo.class),
+route(DELETE, "/v1/session", this::close, VIEWER)
+                        .named(ApiTag.SESSIONS, "signOut")
+                        .describedAs("Signs out of the current session.")
+                        .withoutIdempotencyKey());
+}
+
+
+    private static final String COOKIE_ATTRIBUTES = "; Path=/; Secure; HttpOnly; SameSite=Strict";
+
+    /** Cookie that binds an identity provider sign-in to the browser that started it. */
+    private static final String ATTEMPT_COOKIE = WebUiSessionStore.COOKIE + "-attempt";
+
+    private static final long ATTEMPT_SECONDS = 900;
+
+    private record OperatorSessionOwner(FabricStateReplica fabric, OperatorId operator)
+            implements WebUiSessionStore.SessionOwner {
+        @Override
+        public String id() {
+            return operator.text();
+        }
+
+        @Override
+        public ApiCallerIdentity toCaller(String remoteAddress) {
+            FabricStateView view = fabric.view();
+            return view.operator(operator)
+                    .map(current -> ApiCallerIdentity.of(current, view, remoteAddress, fabric.time()))
+                    .orElse(new ApiCallerIdentity.Anonymous(remoteAddress, "this operator was revoked"));
+        }
+    }
+
+    private void open(RestExchange exchange) {
+        exchange.sendJson(201, startSession(exchange, credentialOwner(exchange)));
+    }
+
+    private SessionInfo startSession(RestExchange exchange, WebUiSessionStore.SessionOwner owner) {
+        if (!(owner.toCaller(exchange.caller().remoteAddress()) instanceof ApiCallerIdentity.ApiUser user)) {
+            throw unauthenticated("cannot sign in: this credential no longer has access to the cluster");
+        }
+        if (user instanceof ApiCallerIdentity.OperatorUser) {
+            auth.rateLimitAudited(user);
+            // The audit entry is not awaited, because operators need the web UI most when there is no quorum.
+            var unused = context.fabric()
+                    .submit(
+                            user.actor(),
+                            new RequestId("session:" + UUID.randomUUID()),
+                            new OpenSession());
+        }
+        String secret = sessions.open(owner);
+        exchange.header("Set-Cookie", WebUiSessionStore.COOKIE + "=" + secret + COOKIE_ATTRIBUTES)
+                .noStore();
+        return session(user, secret);
+    }
+
+    /**
+     * Returns the API user who will own a new web UI session. The request must carry a credential, or a session could
+     * renew itself.
+     */
+    private WebUiSessionStore.SessionOwner credentialOwner(RestExchange exchange) {
+        if (exchange.header("Authorization") != null
+                && exchange.caller() instanceof ApiCallerIdentity.OperatorUser operatorUser) {
+            return new OperatorSessionOwner(
+                    context.fabric(), operatorUser.operator().id());
+        }
+        throw new ProblemDetailsException(
+                403,
+                Reason.NOT_ALLOWED,
+                "cannot start a web UI session: send an operator credential (see 'fabric operator')"
+                        + " in the Authorization header");
+    }
+
+    private void show(RestExchange exchange) {
+        exchange.noStore().sendJson(200, Objects.requireNonNull(currentSession(exchange)));
+    }
+
+    private @Nullable SessionInfo currentSession(RestExchange exchange) {
+        String secret = exchange.header("Authorization") == null ? exchange.cookie(WebUiSessionStore.COOKIE) : null;
+        return exchange.caller() instanceof ApiCallerIdentity.ApiUser user ? session(user, secret) : null;
+    }
+
+    private SessionInfo session(ApiCallerIdentity.ApiUser user, @Nullable String secret) {
+        return new SessionInfo(
+                user instanceof ApiCallerIdentity.OperatorUser operatorUser
+                        ? operatorUser.operator().id()
+                        : null,
+                user.name(),
+                user.role().text(),
+                secret == null ? null : sessions.expiresAt(secret).orElse(null));
+    }
+
+    private void close(RestExchange exchange) {
+        String secret = exchange.cookie(WebUiSessionStore.COOKIE);
+        if (secret != null) {
+            sessions.close(secret);
+        }
+        exchange.header("Set-Cookie", WebUiSessionStore.COOKIE + "=; Max-Age=0" + COOKIE_ATTRIBUTES)
+                .status(204);
+    }
+
+    /** Responds with the available sign-in methods. Open to anyone, so that loading the UI is not audited. */
+    private void signInOptions(RestExchange exchange) {
+        exchange.noStore();
+        IdentityProviderInfo provider = oidc.store()
+                .provider()
+                .map(settings -> signInOptions(settings, exchange))
+                .orElse(null);
+        if (provider == null || !"browser".equals(exchange.queryParam("begin"))) {
+            exchange.sendJson(200, new SignInOptions(currentSession(exchange), provider, null));
+            return;
+        }
+        SignInAttempt attempt = attempt(exchange, WebUiSessionStore.newSecret());
+        String cookie = ATTEMPT_COOKIE + "=" + attempt.secret() + "; Max-Age=" + ATTEMPT_SECONDS + COOKIE_ATTRIBUTES;
+        exchange.header("Set-Cookie", cookie);
+        CompletableFuture<URI> url = oidc.authorizationUri(attempt);
+        support.respondInline(exchange, url, 200, uri -> new SignInOptions(null, provider, uri.toString()));
+    }
+
+    private IdentityProviderInfo signInOptions(IdentityProvider provider, RestExchange exchange) {
+        String pin = " --pin " + context.keyring().clusterPin();
+        // Without a public URL, the node prints a link to the manager that it is given, so that name must work in this
+        // browser. A public URL may lead to a proxy that terminates TLS, which a node cannot use.
+        String host = Optional.ofNullable(exchange.header("Host"))
+                .filter(name -> exchange.publicUrl() == null)
+                .map(name -> name.matches(".*:[0-9]+") ? name : name + ":443")
+                .orElse(context.apiAddress());
+        return new IdentityProviderInfo(
+                provider.issuer(),
+                provider.client(),
+                provider.scopes(),
+                provider.recheck().toSeconds(),
+                "fabric operator login --manager " + context.apiAddress() + pin,
+                provider.nodes() == null ? null : "fabric peer join --manager " + host + pin + " --login");
+    }
+
+    private static SignInAttempt attempt(RestExchange exchange, String secret) {
+        try {
+            return new SignInAttempt(secret, new URI(CsrfGuard.origin(exchange) + WebUiAssets.PATH));
+        } catch (URISyntaxException e) {
+            throw invalid("invalid Host header");
+        }
+    }
+
+    private void createLink(RestExchange exchange) {
+        String link = context.webUiUrl() + "#code=" + sessions.createLink(credentialOwner(exchange));
+        Instant expires =
+                context.clock().instant().plus(WebUiSessionStore.LINK_LIFETIME).truncatedTo(ChronoUnit.SECONDS);
+        exchange.noStore().sendJson(201, new SignInLink(link, expires));
+    }
+
+    private void redeem(RestExchange exchange) {
+        SignInRequest body = exchange.parseBody(SignInRequest.class);
+        CompletableFuture<SessionInfo> opened = CompletableFuture.completedFuture(body)
+                .thenCompose(request -> request.state() == null
+                        ? CompletableFuture.completedFuture(redeemLink(request))
+                        : redeemAuthorizationCode(exchange, request))
+                .thenApply(owner -> startSession(exchange, owner));
+        CompletableFuture<SessionInfo> audited = opened.whenComplete((session, failure) -> {
+            if (failure != null) {
+                auth.recordRejection(exchange.caller(), "POST /v1/sign-in");
+            }
+        });
+        support.respondInline(exchange, audited, 201, session -> session);
+    }
+
+    private WebUiSessionStore.SessionOwner redeemLink(SignInRequest body) {
+        return sessions.redeem(body.code())
+                .orElseThrow(() -> unauthenticated(
+                        "sign-in link has expired or was already used; run 'fabric operator login' to create another"));
+    }
+
+    private CompletableFuture<WebUiSessionStore.SessionOwner> redeemAuthorizationCode(
+            RestExchange exchange, SignInRequest body) {
+        return oidc.redeem(
+                requireAttempt(exchange, body), body, exchange.caller().remoteAddress());
+    }
+
+    /** Returns the sign-in that this browser has started, if the provider's response belongs to it. */
+    static SignInAttempt requireAttempt(RestExchange exchange, SignInRequest body) {
+        String secret = exchange.cookie(ATTEMPT_COOKIE);
+        SignInAttempt attempt = secret == null ? null : attempt(exchange, secret);
+        if (attempt == null || !attempt.state().equals(body.state())) {
+            throw unauthenticated("sign-in has expired or was not started in this browser; sign in again");
+        }
+        return attempt;
+    }
+
+    private static ProblemDetailsException unauthenticated(String detail) {
+        return new ProblemDetailsException(401, ApiProblemType.UNAUTHENTICATED, detail);
+    }
+}

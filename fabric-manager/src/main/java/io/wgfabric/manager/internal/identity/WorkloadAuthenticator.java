@@ -1,0 +1,144 @@
+package io.wgfabric.manager.internal.identity;
+
+import com.nimbusds.jose.jwk.JWKSet;
+import io.wgfabric.api.ApiProblemType;
+import io.wgfabric.api.CommandRejection.Reason;
+import io.wgfabric.api.internal.state.JoinRule.StoredJoinRule;
+import io.wgfabric.api.internal.state.JoinRule;
+import io.wgfabric.core.internal.audit.RejectedRequestAuditor;
+import io.wgfabric.manager.internal.oidc.WorkloadJwt;
+import io.wgfabric.manager.internal.rest.routing.ProblemDetails;
+import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
+import io.wgfabric.protocol.internal.ratelimit.RateLimiter;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Finds the join rule that admits a workload's JWT, and tells the operator why none does. No method blocks. Thread-safe. */
+public final class WorkloadAuthenticator {
+    private static final System.Logger LOGGER = System.getLogger(WorkloadAuthenticator.class.getName());
+
+    private record Issuer(String url, @Nullable String ca) {
+        static Issuer of(JoinRule rule) {
+            return new Issuer(rule.issuer(), rule.ca());
+        }
+    }
+
+    private final RejectedRequestAuditor rejections;
+    private final InstantSource clock;
+    private final Map<Issuer, RefreshingCache<JWKSet>> discovered = new ConcurrentHashMap<>();
+    private final RateLimiter logLimiter = new RateLimiter(System::nanoTime, 10, 0.1);
+
+    public WorkloadAuthenticator(RejectedRequestAuditor rejections, InstantSource clock) {
+        this.rejections = rejections;
+        this.clock = clock;
+    }
+
+    /** Parses a JWT, or throws a {@link ProblemDetailsException}. */
+    public WorkloadJwt parse(String text, String source) {
+        return WorkloadJwt.parse(text)
+                .orElseThrow(() -> refuse(
+                        "header 'alg'",
+                        "the ID token must be a JWT of at most 16 KiB whose 'alg' is RSA or ECDSA, such as RS256",
+                        source));
+    }
+
+    /** Returns the first rule that admits a JWT, or fails with a {@link ProblemDetailsException}. */
+    public CompletableFuture<StoredJoinRule> authenticate(WorkloadJwt jwt, List<StoredJoinRule> rules, String source) {
+        discovered
+                .keySet()
+                .retainAll(
+                        rules.stream().map(stored -> Issuer.of(stored.rule())).toList());
+        List<StoredJoinRule> candidates = rules.stream()
+                .filter(stored -> jwt.hasIssuer(stored.rule().issuer()))
+                .toList();
+        if (candidates.isEmpty()) {
+            return CompletableFuture.failedFuture(refuse(
+                    "claim 'iss'",
+                    "no join rule matches the claim 'iss' of this JWT, which is " + jwt.describe("iss")
+                            + "; add one with 'fabric apply'",
+                    source));
+        }
+        // Kubernetes clusters often share an issuer URL, so each rule's own keys decide.
+        Map<List<Object>, CompletableFuture<Boolean>> checks = new HashMap<>();
+        Function<StoredJoinRule, CompletableFuture<Boolean>> check = stored -> checks.computeIfAbsent(
+                List.of(
+                        Issuer.of(stored.rule()),
+                        Optional.ofNullable(stored.rule().jwks())),
+                key -> verifySignature(jwt, stored.rule()));
+        return CompletableFuture.allOf(candidates.stream().map(check).toArray(CompletableFuture<?>[]::new))
+                .handle((done, failure) -> {
+                    List<StoredJoinRule> verified = candidates.stream()
+                            .filter(stored -> check.apply(stored)
+                                    .exceptionally(cause -> false)
+                                    .join())
+                            .toList();
+                    if (verified.isEmpty() && failure != null) {
+                        throw new ProblemDetailsException(
+                                424,
+                                ApiProblemType.PROVIDER_FAILED,
+                                ProblemDetails.unwrap(failure).getMessage()
+                                        + "; if managers cannot reach the issuer, set the join rule's jwksFile");
+                    }
+                    return select(jwt, verified, source);
+                });
+    }
+
+    private CompletableFuture<Boolean> verifySignature(WorkloadJwt jwt, JoinRule rule) {
+        if (rule.jwks() != null) {
+            return CompletableFuture.completedFuture(jwt.isSignedBy(WorkloadJwt.parseKeys(rule.jwks())));
+        }
+        return discovered
+                .computeIfAbsent(
+                        Issuer.of(rule),
+                        issuer ->
+                                new RefreshingCache<>(() -> WorkloadJwt.discoverKeys(issuer.url(), issuer.ca()), clock))
+                .get(jwt::isSignedBy)
+                .thenApply(jwt::isSignedBy);
+    }
+
+    /** A refusal names the rule that came closest. Anyone can get a JWT of a public issuer, so it omits the expected value. */
+    private StoredJoinRule select(WorkloadJwt jwt, List<StoredJoinRule> verified, String source) {
+        Instant now = clock.instant();
+        StoredJoinRule closest = verified.stream()
+                .min(Comparator.comparingInt(
+                        stored -> jwt.failingClaims(stored.rule(), now).size()))
+                .orElseThrow(() -> refuse(
+                        "signature",
+                        "the signature of this JWT matches no key of its issuer; check the join rule's jwksFile",
+                        source));
+        List<String> failing = jwt.failingClaims(closest.rule(), now);
+        if (failing.isEmpty()) {
+            return closest;
+        }
+        String claim = failing.get(0);
+        String rule = closest.rule().name();
+        String message =
+                "join rule " + rule + " refuses the claim '" + claim + "' of this JWT, which is " + jwt.describe(claim)
+                        + (claim.equals("exp")
+                                ? ": it has expired; get a new one from the platform"
+                                : "; compare it with 'fabric export'");
+        if (logLimiter.tryAcquire(rule)) {
+            LOGGER.log(
+                    System.Logger.Level.WARNING,
+                    "Refused the workload {0} at {1}: {2}",
+                    jwt.describe("sub"),
+                    source,
+                    message);
+        }
+        throw refuse("rule " + rule + ", claim '" + claim + "'", message, source);
+    }
+
+    private ProblemDetailsException refuse(String cause, String message, String source) {
+        rejections.record("workload join: " + cause, Reason.NOT_ALLOWED, source);
+        return new ProblemDetailsException(403, Reason.NOT_ALLOWED, message);
+    }
+}

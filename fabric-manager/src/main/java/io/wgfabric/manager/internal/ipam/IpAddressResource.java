@@ -1,0 +1,174 @@
+package io.wgfabric.manager.internal.ipam;
+
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.ADMIN;
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.MANAGER;
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.OPERATOR;
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.VIEWER;
+import static io.wgfabric.manager.internal.rest.routing.ApiParameter.path;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.DELETE;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.GET;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.POST;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
+import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.invalid;
+
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.AddressStatus;
+import io.wgfabric.api.net.PoolUsage;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.core.Ipam;
+import io.wgfabric.manager.client.model.AddressAllocationInfo;
+import io.wgfabric.manager.internal.rest.RestApiDependencies;
+import io.wgfabric.manager.internal.rest.messages.ApiRequests.AddPoolRequest;
+import io.wgfabric.manager.internal.rest.messages.ApiRequests.ReserveAddressRequest;
+import io.wgfabric.manager.internal.rest.messages.ApiRequests;
+import io.wgfabric.manager.internal.rest.messages.Page;
+import io.wgfabric.manager.internal.rest.routing.ApiRoute;
+import io.wgfabric.manager.internal.rest.routing.ApiTag;
+import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.RestExchange;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** REST endpoints for address pools, leases and reservations. */
+public final class IpAddressResource {
+    private static final int MAX_LIMIT = 1_000;
+
+    private final RestApiDependencies context;
+    private final Ipam ipam;
+    private final AsyncRestResponder support;
+
+    public IpAddressResource(RestApiDependencies context, AsyncRestResponder support) {
+        this.context = context;
+        ipam = context.api().ipam();
+        this.support = support;
+    }
+
+    public List<ApiRoute> routes() {
+return List.of(
+route(GET, "/v1/ipam/pools", this::listPools, VIEWER, MANAGER)
+                        .named(ApiTag.IPAM, "listPools")
+                        .describedAs("Lists the address pools with their usage.")
+                        .returnsPage(PoolUsage.class),
+route(POST, "/v1/ipam/pools", this::addPool, ADMIN)
+                        .named(ApiTag.IPAM, "addPool")
+                        .describedAs("Adds a pool from which nodes get their overlay addresses.")
+                        .accepts(ApiRequests.AddPoolRequest.class)
+                        .returns(201, PoolUsage.class),
+route(DELETE, "/v1/ipam/pools/{network}/{length}", this::removePool, ADMIN, MANAGER)
+                        .named(ApiTag.IPAM, "removePool")
+                        .describedAs("Removes a pool in which no address is leased or reserved.")
+                        .parameter(path("network", Address.class, "Network address of the pool."))
+                        .parameter(path("length", int.class, "Prefix length of the pool.")),
+route(GET, "/v1/ipam/addresses", this::listAddresses, VIEWER, MANAGER)
+                        .named(ApiTag.IPAM, "listAddresses")
+                        .describedAs("Lists the addresses that are leased, reserved or in cooldown (recently"
+                                + " released and not yet reusable), in ascending order.")
+                        .returnsPage(AddressAllocationInfo.class),
+route(POST, "/v1/ipam/reservations", this::reserve, OPERATOR, MANAGER)
+                        .named(ApiTag.IPAM, "reserveAddress")
+                        .describedAs("Reserves an address for a node name.")
+                        .accepts(ApiRequests.ReserveAddressRequest.class)
+                        .returns(201, AddressAllocationInfo.class),
+route(DELETE, "/v1/ipam/addresses/{address}", this::release, OPERATOR, MANAGER)
+                        .named(ApiTag.IPAM, "releaseAddress")
+                        .describedAs("Frees an IP address that is reserved or still waiting to be reused.")
+                        .parameter(path("address", Address.class, "Overlay address to release."))
+                        .returns(AddressAllocationInfo.class));
+}
+
+
+    private void listPools(RestExchange exchange) {
+        support.respondToRead(exchange, read -> {
+            List<PoolUsage> pools = read.view().pools();
+            Stream<Integer> indexes = IntStream.range(0, pools.size()).boxed();
+            return exchange.page(read, indexes, index -> String.format(Locale.ROOT, "%03d", index), pools::get);
+        });
+    }
+
+    private void listAddresses(RestExchange exchange) {
+        int limit = exchange.numberParam("limit", MAX_LIMIT, 1, MAX_LIMIT);
+        String text = exchange.queryParam("after");
+        Address after = text == null
+                ? null
+                : parse(text, "query parameter 'after' must be the last address of the previous page");
+        support.respondToRead(exchange, read -> page(read, after, limit));
+    }
+
+    private static Page<AddressAllocationInfo> page(
+            AsyncRestResponder.ReadResult read, @Nullable Address after, int limit) {
+        FabricStateView view = read.view();
+        List<AddressStatus> uses = view.addresses(after, limit + 1);
+        List<AddressAllocationInfo> rows =
+                uses.stream().limit(limit).map(use -> row(use, view)).toList();
+        String next = uses.size() > limit ? uses.get(limit - 1).address().toString() : null;
+        return new Page<>(rows, next, view.revision(), read.staleFlag());
+    }
+
+    private void addPool(RestExchange exchange) {
+        Prefix pool = exchange.parseBody(AddPoolRequest.class).pool();
+        support.respondAsync(exchange, ipam.addPool(exchange.actor(), exchange.requestId(), pool), 201, usage -> usage);
+    }
+
+    private void removePool(RestExchange exchange) {
+        Prefix pool;
+        try {
+            pool = Prefix.parse(exchange.pathParam("network") + "/" + exchange.pathParam("length"));
+        } catch (IllegalArgumentException e) {
+            throw invalid("invalid pool: expected a CIDR such as 10.81.0.0/16");
+        }
+        support.respondNoContent(exchange, ipam.removePool(exchange.actor(), exchange.requestId(), pool));
+    }
+
+    private void reserve(RestExchange exchange) {
+        ReserveAddressRequest body = exchange.parseBody(ReserveAddressRequest.class);
+        respondWithAddress(
+                exchange, ipam.reserve(exchange.actor(), exchange.requestId(), body.address(), body.name()), 201);
+    }
+
+    private void release(RestExchange exchange) {
+        Address address = pathAddress(exchange);
+        respondWithAddress(exchange, ipam.release(exchange.actor(), exchange.requestId(), address), 200);
+    }
+
+    public static Address pathAddress(RestExchange exchange) {
+        return parse(
+                exchange.pathParam("address"), "invalid IP address: expected a value such as 10.80.0.9 or fd00::9");
+    }
+
+    private void respondWithAddress(RestExchange exchange, CompletionStage<AddressStatus> change, int status) {
+        support.respondAsync(
+                exchange,
+                change,
+                status,
+                address -> row(address, context.fabric().view()));
+    }
+
+    private static Address parse(String text, String errorMessage) {
+        try {
+            return Address.parse(text);
+        } catch (IllegalArgumentException e) {
+            throw invalid(errorMessage);
+        }
+    }
+
+    private static AddressAllocationInfo row(AddressStatus usage, FabricStateView view) {
+        return new AddressAllocationInfo(
+                usage.address(),
+                usage.state().text(),
+                usage.node(),
+                Optional.ofNullable(usage.node())
+                        .flatMap(view::node)
+                        .map(Node::name)
+                        .orElse(null),
+                usage.reservedFor(),
+                usage.token(),
+                usage.usableFrom());
+    }
+}

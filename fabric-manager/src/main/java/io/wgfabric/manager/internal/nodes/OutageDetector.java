@@ -1,0 +1,260 @@
+package io.wgfabric.manager.internal.nodes;
+
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.RemovedNode;
+import io.wgfabric.api.internal.state.Topology;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.DnsRecord;
+import io.wgfabric.api.net.DnsUpstream;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.GatewaySettings;
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.policy.PolicySelector;
+import io.wgfabric.manager.internal.storage.HostPort;
+import io.wgfabric.manager.internal.storage.ReplicatedHostSettings;
+import io.wgfabric.manager.internal.storage.ServerSettings;
+import io.wgfabric.protocol.internal.access.TrafficSourceOrDestination;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Finds the features that departed nodes provided and that no remaining node provides. Evaluates a single view. */
+public final class OutageDetector {
+    /** The feature of an outage that the cluster's status also reports, as an unmatched selector. */
+    public static final String POLICY = "policy";
+
+    private static final int MAX_OUTAGES = 100;
+
+    private final FabricStateView view;
+    private final Cluster cluster;
+    private final List<Node> remaining;
+    private final List<Node> routers;
+    private final List<Node> gateways;
+    private final boolean hasDevices;
+    private final Set<Outage> outages = new LinkedHashSet<>();
+
+    private OutageDetector(FabricStateView view, Set<NodeId> excluded) {
+        this.view = view;
+        cluster = view.cluster().orElseThrow();
+        remaining = view.nodes().stream()
+                .filter(node -> node.isActive() && !excluded.contains(node.id()))
+                .toList();
+        routers = remaining.stream().filter(Node::isRouter).toList();
+        gateways = routers.stream().filter(Node::isGateway).toList();
+        hasDevices = remaining.stream().anyMatch(Node::isDevice);
+    }
+
+    /** Returns what would be lost if the given nodes were removed together. */
+    public static List<Outage> without(FabricStateView view, List<Node> nodes) {
+        var detector = new OutageDetector(view, nodes.stream().map(Node::id).collect(Collectors.toSet()));
+        if (nodes.stream().anyMatch(Node::isHub)) {
+            detector.checkRequiredRoles();
+        }
+        return detector.check(nodes, false);
+    }
+
+    /**
+     * Returns what the cluster lacks now, including what recently removed managers provided.
+     *
+     * @param devicesConnect whether a device is known to reach a gateway, which confirms the gateways' endpoint
+     */
+    public static List<Outage> current(FabricStateView view, Predicate<NodeId> hasTunnel, boolean devicesConnect) {
+        var detector = new OutageDetector(view, Set.of());
+        view.managers().stream()
+                .filter(manager -> !hasTunnel.test(manager.id()))
+                .forEach(detector::checkForwardsNothing);
+        detector.checkRequiredRoles();
+        return detector.check(
+                view.removedNodes().stream()
+                        .map(RemovedNode::node)
+                        .filter(Node::isManager)
+                        .toList(),
+                devicesConnect);
+    }
+
+    private List<Outage> check(List<Node> departed, boolean devicesConnect) {
+        for (Node node : departed) {
+            Optional<NodeId> successor = view.removedNode(node.id()).map(RemovedNode::successor);
+            if (!devicesConnect) {
+                checkEndpoint(node);
+            }
+            // A successor has inherited these, and may have given them up since.
+            if (successor.isEmpty()) {
+                checkRoutes(node);
+            }
+            successor.flatMap(view::node).ifPresent(manager -> checkApprovals(node, manager));
+            checkOptions(node, successor.flatMap(view::node).map(List::of).orElse(routers));
+            checkServices(node);
+            checkDns(node);
+        }
+        checkPolicy(departed);
+        return outages.stream().limit(MAX_OUTAGES).toList();
+    }
+
+    private void checkForwardsNothing(Node manager) {
+        if ((hasDevices && manager.isGateway()) || !manager.routing().approved().isEmpty()) {
+            outages.add(new Outage(
+                    "tunnel",
+                    manager.name() + " is a gateway or router, but runs with --no-tunnel",
+                    "give its roles to another node with 'fabric device gateways' and 'fabric node routes'",
+                    true));
+        }
+    }
+
+    private void checkRequiredRoles() {
+        String candidate = routers.stream()
+                .filter(Node::isManager)
+                .map(node -> node.name().text())
+                .sorted()
+                .findFirst()
+                .orElse("NODE");
+        if (cluster.meshSettings().topology() == Topology.HUB
+                && routers.stream().noneMatch(Node::isHub)) {
+            outages.add(
+                    new Outage("hub", "the hub topology has no hub", "run 'fabric node hub " + candidate + "'", true));
+        }
+        GatewaySettings settings = cluster.gateways();
+        if (hasDevices && gateways.isEmpty() && settings != null) {
+            outages.add(new Outage(
+                    "gateway",
+                    "the devices have no gateway",
+                    "run 'fabric device gateways " + candidate + "', and make " + settings.endpoint()
+                            + " lead to that node",
+                    true));
+        }
+    }
+
+    /** The cluster cannot tell where a DNS name or a floating IP address leads. */
+    private void checkEndpoint(Node node) {
+        GatewaySettings settings = cluster.gateways();
+        if (settings == null || !hasDevices || !node.isGateway() || gateways.isEmpty()) {
+            return;
+        }
+        List<String> served = gateways.stream().flatMap(OutageDetector::hostsOf).toList();
+        if (!served.contains(settings.host()) && hostsOf(node).noneMatch(served::contains)) {
+            add(
+                    "gateway",
+                    "the devices connect to " + settings.endpoint() + ", which may not lead to a gateway",
+                    "move that name or address to " + gateways.get(0).name()
+                            + ", or run 'fabric device gateways --host HOST' and change Endpoint on each device");
+        }
+    }
+
+    private static Stream<String> hostsOf(Node node) {
+        return Stream.concat(
+                node.endpoints().addresses().stream().map(Address::toString),
+                Stream.ofNullable(node.services())
+                        .map(services -> HostPort.parse(services.api(), ServerSettings.DEFAULT_PORT)
+                                .host()));
+    }
+
+    private void checkRoutes(Node node) {
+        // Devices reach the internet only through their own gateway.
+        List<Node> exitNodes = node.isGateway() && hasDevices ? gateways : routers;
+        String lost = node.routing().approved().stream()
+                .filter(route -> (route.length() == 0 ? exitNodes : routers)
+                        .stream()
+                                .noneMatch(router -> router.routing().approved().contains(route)))
+                .map(Prefix::toString)
+                .collect(Collectors.joining(","));
+        if (!lost.isEmpty()) {
+            add(
+                    "routes",
+                    "no node routes " + lost + " in place of " + node.name(),
+                    "run 'fabric peer advertise-routes " + lost + "' on another node, and approve the routes");
+        }
+    }
+
+    private void checkApprovals(Node predecessor, Node successor) {
+        List<Prefix> approved = successor.routing().approved();
+        List<Prefix> wanted = successor.routing().advertised().stream()
+                .filter(route -> approved.contains(route)
+                        || predecessor.routing().approved().contains(route))
+                .toList();
+        if (!approved.containsAll(wanted)) {
+            String routes = wanted.stream().map(Prefix::toString).collect(Collectors.joining(","));
+            add(
+                    "routes",
+                    "an inherited route of " + successor.name() + " is not approved",
+                    "run 'fabric node routes " + successor.name() + " --approve " + routes + "'");
+        }
+    }
+
+    private void checkOptions(Node node, List<Node> candidates) {
+        String options = ReplicatedHostSettings.missingOptions(node, candidates);
+        if (!options.isEmpty()) {
+            add(
+                    "settings",
+                    "options of " + node.name() + " are missing",
+                    "check that these values are yours, and restart its replacement with 'fabric server run " + options
+                            + "'");
+        }
+    }
+
+    private void checkServices(Node node) {
+        for (NodeName service : node.routing().services()) {
+            String tag = cluster.dns().services().get(service);
+            if (tag != null
+                    && remaining.stream()
+                            .noneMatch(other -> other.routing().services().contains(service))) {
+                add(
+                        "service",
+                        "service " + service + " has no replica",
+                        "run 'fabric service announce " + service + "' on a node with the tag " + tag);
+            }
+        }
+    }
+
+    private void checkDns(Node node) {
+        Predicate<Node> isSame = holder -> holder.id().equals(node.id());
+        boolean losesName = view.node(node.name()).stream().allMatch(isSame);
+        List<Address> lost = node.addresses().stream()
+                .filter(address -> view.node(address).stream().allMatch(isSame))
+                .toList();
+        for (DnsRecord record : cluster.dns().records()) {
+            if ((losesName && record.host().equals(Optional.of(node.name())))
+                    || lost.stream().anyMatch(address -> Objects.equals(address, record.address()))) {
+                add(
+                        "dns",
+                        "DNS record " + record.name() + " leads to no node",
+                        "run 'fabric dns remove " + record.name() + "', and add it with another target");
+            }
+        }
+        for (DnsUpstream upstream : cluster.dns().upstreams()) {
+            if (upstream.servers().stream().anyMatch(server -> lost.contains(server.address()))) {
+                add(
+                        "dns",
+                        "a DNS server for " + upstream.domain() + " is gone",
+                        "run 'fabric dns upstream " + upstream.domain() + " SERVER'");
+            }
+        }
+    }
+
+    private void checkPolicy(List<Node> departed) {
+        var before = departed.stream().map(TrafficSourceOrDestination::of).toList();
+        var after = remaining.stream().map(TrafficSourceOrDestination::of).toList();
+        cluster.accessPolicy().stream()
+                .flatMap(AccessPolicy::grantingSelectors)
+                .distinct()
+                .filter(selector -> selector.kind() != PolicySelector.Kind.GROUP)
+                .filter(selector -> before.stream().anyMatch(node -> node.matches(selector)))
+                .filter(selector -> after.stream().noneMatch(node -> node.matches(selector)))
+                .forEach(selector -> add(
+                        POLICY,
+                        "no node matches " + selector + " in the access policy",
+                        "tag or rename another node, or change the rule with 'fabric policy set FILE'"));
+    }
+
+    private void add(String feature, String problem, String remedy) {
+        outages.add(new Outage(feature, problem, remedy, false));
+    }
+}

@@ -1,0 +1,360 @@
+package io.wgfabric.manager.internal.policy;
+
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.ADMIN;
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.MANAGER;
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.NODE;
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.VIEWER;
+import static io.wgfabric.manager.internal.rest.routing.ApiParameter.path;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.DELETE;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.GET;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.POST;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.PUT;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
+import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.invalid;
+import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.validated;
+
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.PolicyVersion;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.PortRange;
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.policy.AccessRule;
+import io.wgfabric.api.policy.PolicySelector;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.internal.command.Command;
+import io.wgfabric.core.internal.policy.DefaultPolicyStore;
+import io.wgfabric.core.internal.policy.PolicyCommands.SetPolicy;
+import io.wgfabric.core.internal.policy.PolicyEvaluator;
+import io.wgfabric.core.internal.state.EntityTags;
+import io.wgfabric.manager.client.model.PolicyExplanation;
+import io.wgfabric.manager.client.model.PolicyImpact;
+import io.wgfabric.manager.client.model.PolicyResponse;
+import io.wgfabric.manager.client.model.PolicyVersionInfo;
+import io.wgfabric.manager.client.model.UnfilteredNode;
+import io.wgfabric.manager.internal.ipam.IpAddressResource;
+import io.wgfabric.manager.internal.nodes.NodeResource;
+import io.wgfabric.manager.internal.rest.RestApiDependencies;
+import io.wgfabric.manager.internal.rest.messages.ApiResponses.PolicyVersionsResponse;
+import io.wgfabric.manager.internal.rest.messages.ApiResponses;
+import io.wgfabric.manager.internal.rest.routing.ApiCallerIdentity;
+import io.wgfabric.manager.internal.rest.routing.ApiParameter;
+import io.wgfabric.manager.internal.rest.routing.ApiRoute;
+import io.wgfabric.manager.internal.rest.routing.ApiTag;
+import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.RestExchange;
+import io.wgfabric.protocol.internal.access.TrafficSourceOrDestination;
+import io.wgfabric.protocol.internal.wire.CallerResponse;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** REST endpoints for the access policy. */
+public final class AccessPolicyResource {
+    private static final String ALSO_YAML = " With Content-Type application/yaml, the body is YAML.";
+    private static final ApiParameter NODE_ID = path("id", String.class, "ID or name of the node.");
+
+    /** An access policy that allows all traffic, which is equivalent to having no policy. */
+    private static final AccessPolicy ALLOW_ALL = new AccessPolicy(
+            null, List.of(new AccessRule(List.of(PolicySelector.ANY), List.of(PolicySelector.ANY), null)), null);
+
+    private static final int MAX_LISTED_NODES = 20;
+
+    private final RestApiDependencies context;
+    private final AsyncRestResponder support;
+
+    public AccessPolicyResource(RestApiDependencies context, AsyncRestResponder support) {
+        this.context = context;
+        this.support = support;
+    }
+
+    public List<ApiRoute> routes() {
+return List.of(
+route(GET, "/v1/callers/{address}", this::showCaller, NODE)
+                        .named(ApiTag.AGENT, "getCaller")
+                        .describedAs(
+                                "Identifies the node at an address, if a rule connects it with the requesting node.")
+                        .parameter(path("address", Address.class, "Overlay address at the other end of a connection."))
+                        .returns(CallerResponse.class),
+route(GET, "/v1/nodes/{id}/access", this::showNodeAccess, VIEWER, MANAGER)
+                        .named(ApiTag.POLICY, "getNodeAccess")
+                        .describedAs("Lists who can reach a node, and what it can reach.")
+                        .parameter(NODE_ID)
+                        .returns(ApiResponses.NodeAccessResponse.class),
+route(GET, "/v1/policy", this::show, VIEWER, MANAGER)
+                        .named(ApiTag.POLICY, "getPolicy")
+                        .describedAs("Returns the access policy and the nodes that do not enforce it.")
+                        .returns(PolicyResponse.class),
+route(PUT, "/v1/policy", this::set, ADMIN)
+                        .named(ApiTag.POLICY, "setPolicy")
+                        .describedAs("Sets the access policy if its embedded tests pass." + ALSO_YAML)
+                        .query("merge-tenants", boolean.class, "Confirm a change that ends the isolation of tenants.")
+                        .accepts(AccessPolicy.class)
+                        .conditional()
+                        .returns(PolicyImpact.class),
+route(DELETE, "/v1/policy", this::remove, ADMIN)
+                        .named(ApiTag.POLICY, "removePolicy")
+                        .describedAs("Removes the access policy, allowing all traffic between nodes.")
+                        .query("merge-tenants", boolean.class, "Confirm a change that ends the isolation of tenants.")
+                        .conditional()
+                        .returns(PolicyImpact.class),
+route(POST, "/v1/policy/test", this::test, VIEWER, MANAGER)
+                        .named(ApiTag.POLICY, "testPolicy")
+                        .describedAs("Checks an access policy as setPolicy does, without applying it." + ALSO_YAML)
+                        .query("merge-tenants", boolean.class, "Confirm a change that ends the isolation of tenants.")
+                        .conditional()
+                        .accepts(AccessPolicy.class)
+                        .returns(PolicyImpact.class)
+                        .withoutIdempotencyKey(),
+route(GET, "/v1/policy/explain", this::explain, VIEWER, MANAGER)
+                        .named(ApiTag.POLICY, "explainConnection")
+                        .describedAs("Explains whether a connection is allowed, and by which rule.")
+                        .requiredQuery("from", String.class, "Source of the connection: a node name, ID or address.")
+                        .requiredQuery(
+                                "to",
+                                String.class,
+                                "Destination: a node name, ID or address, a routed address or subnet, or 'internet'.")
+                        .requiredQuery("port", PortRange.class, "Protocol and port, e.g. tcp/5432, udp/53 or icmp.")
+                        .returns(PolicyExplanation.class),
+route(GET, "/v1/policy/versions", this::listVersions, VIEWER, MANAGER)
+                        .named(ApiTag.POLICY, "listPolicyVersions")
+                        .describedAs("Lists recent versions of the access policy, with the active one last.")
+                        .returns(ApiResponses.PolicyVersionsResponse.class));
+}
+
+
+    private static List<PolicyVersion> versions(FabricStateView view) {
+        return view.cluster().map(Cluster::policyVersions).orElse(List.of());
+    }
+
+    private static Optional<AccessPolicy> activePolicy(FabricStateView view) {
+        return view.cluster().flatMap(Cluster::accessPolicy);
+    }
+
+    private Optional<String> unfilteredReason(Node node) {
+        return context.presence()
+                .last(Objects.requireNonNullElse(node.routing().gateway(), node.id()))
+                .flatMap(last -> Optional.ofNullable(last.heartbeat().filterError()));
+    }
+
+    private void show(RestExchange exchange) {
+        support.respondToRead(exchange, read -> {
+            FabricStateView view = read.view();
+            List<PolicyVersion> versions = versions(view);
+            String etag = EntityTags.ofPolicy(versions);
+            exchange.setEntityTag(etag);
+            if (versions.isEmpty()) {
+                return new PolicyResponse(null, null, null, null, null, List.of(), etag, read.staleFlag());
+            }
+            PolicyVersion latest = versions.get(versions.size() - 1);
+            List<UnfilteredNode> unfiltered = latest.policy() == null ? List.of() : unfilteredNodes(view);
+            return new PolicyResponse(
+                    latest.number(),
+                    latest.since(),
+                    author(view, latest),
+                    latest.policy(),
+                    latest.text(),
+                    unfiltered,
+                    etag,
+                    read.staleFlag());
+        });
+    }
+
+    private List<UnfilteredNode> unfilteredNodes(FabricStateView view) {
+        return view.nodes().stream()
+                .flatMap(node -> unfilteredReason(node).stream().map(reason -> new UnfilteredNode(node.name(), reason)))
+                .toList();
+    }
+
+    private static String author(FabricStateView view, PolicyVersion version) {
+        return view.operators().stream()
+                .filter(operator -> operator.id().text().equals(version.by().id()))
+                .map(operator -> operator.name())
+                .findFirst()
+                .orElse(version.by().label());
+    }
+
+    /** Reveals only nodes that a rule connects with the requester, so a tenant learns nothing about another. */
+    private void showCaller(RestExchange exchange) {
+        Address address = IpAddressResource.pathAddress(exchange);
+        Node requester = ((ApiCallerIdentity.Member) exchange.caller()).node();
+        support.respondToRead(exchange, support.readForCaller(exchange), read -> {
+            FabricStateView view = read.view();
+            return view.node(address)
+                    .filter(node ->
+                            node.isActive() && (mayConnect(view, node, requester) || mayConnect(view, requester, node)))
+                    .map(node -> new CallerResponse(
+                            view.revision(),
+                            new CallerResponse.CallingNode(
+                                    node.id(), node.name(), !node.isSelfNamed(), List.copyOf(node.labels())),
+                            Duration.between(node.joined(), context.fabric().time())
+                                    .toMillis()))
+                    .orElseGet(() -> new CallerResponse(view.revision(), null, 0));
+        });
+    }
+
+    private static boolean mayConnect(FabricStateView view, Node from, Node to) {
+        var source = TrafficSourceOrDestination.of(from);
+        var destination = TrafficSourceOrDestination.of(to);
+        return from.id().equals(to.id())
+                || activePolicy(view).orElse(ALLOW_ALL).expandedRules().stream()
+                        .anyMatch(rule -> source.matches(rule.from()) && destination.matches(rule.to()));
+    }
+
+    private void showNodeAccess(RestExchange exchange) {
+        String idOrName = exchange.pathParam("id");
+        support.respondToRead(exchange, read -> {
+            FabricStateView view = read.view();
+            Node node = NodeResource.find(view, idOrName);
+            return new ApiResponses.NodeAccessResponse(
+                    activePolicy(view).isPresent(),
+                    ruleAccess(view, node, AccessRule::to, AccessRule::from),
+                    ruleAccess(view, node, AccessRule::from, AccessRule::to));
+        });
+    }
+
+    private static List<ApiResponses.RuleAccess> ruleAccess(
+            FabricStateView view,
+            Node node,
+            Function<AccessRule, List<PolicySelector>> ownSide,
+            Function<AccessRule, List<PolicySelector>> otherSide) {
+        AccessPolicy policy = activePolicy(view).orElse(ALLOW_ALL);
+        List<AccessRule> rules = policy.expandedRules();
+        List<TrafficSourceOrDestination> all = PolicyEvaluator.activeNodes(view);
+        var self = TrafficSourceOrDestination.of(node);
+        return IntStream.range(0, rules.size())
+                .filter(i -> node.isActive() && self.matches(ownSide.apply(rules.get(i))))
+                .mapToObj(i -> {
+                    List<PolicySelector> selectors = otherSide.apply(rules.get(i));
+                    List<NodeName> names = all.stream()
+                            .filter(other -> !other.equals(self) && other.matches(selectors))
+                            .map(other -> Objects.requireNonNull(other.name()))
+                            .sorted()
+                            .toList();
+                    return new ApiResponses.RuleAccess(
+                            i + 1,
+                            policy.rules().get(i).name(),
+                            selectors,
+                            rules.get(i).ports(),
+                            names.size(),
+                            names.stream().limit(MAX_LISTED_NODES).toList());
+                })
+                .toList();
+    }
+
+    private void listVersions(RestExchange exchange) {
+        support.respondToRead(
+                exchange,
+                read -> new PolicyVersionsResponse(versions(read.view()).stream()
+                        .map(version -> versionInfo(read.view(), version))
+                        .toList()));
+    }
+
+    private static PolicyVersionInfo versionInfo(FabricStateView view, PolicyVersion version) {
+        AccessPolicy policy = version.policy();
+        Integer rules = policy == null ? null : policy.rules().size();
+        return new PolicyVersionInfo(
+                version.number(), version.since(), author(view, version), rules, policy, version.text());
+    }
+
+    private void test(RestExchange exchange) {
+        PolicyFile file = parsePolicy(exchange);
+        Command command = toCommand(file, exchange);
+        support.respondToRead(exchange, read -> {
+            PolicyImpact impact = impact(file, activePolicy(read.view()).orElse(null), read.view());
+            if (impact.failures().isEmpty()) {
+                // The caller is not the actor, because a viewer may test a policy that only an admin can set.
+                var unused = context.fabric().preview(List.of(Map.entry(Actor.system("dry-run"), command)));
+            }
+            return impact;
+        });
+    }
+
+    private static SetPolicy toCommand(PolicyFile file, RestExchange exchange) {
+        return new SetPolicy(
+                file.policy(), exchange.booleanParam("merge-tenants"), exchange.ifMatch(), file.text());
+    }
+
+    private static PolicyFile parsePolicy(RestExchange exchange) {
+        return validated(() -> exchange.hasYamlBody()
+                ? PolicyFile.parse(exchange.request().body(), "policy")
+                : PolicyFile.of(exchange.parseBody(AccessPolicy.class)));
+    }
+
+    private static PolicyImpact impact(PolicyFile file, @Nullable AccessPolicy previous, FabricStateView view) {
+        AccessPolicy policy = file.policy();
+        PolicyEvaluator check = new PolicyEvaluator(policy, PolicyEvaluator.activeNodes(view));
+        PolicyEvaluator.ConnectivityChange change = check.impactComparedTo(previous);
+        return new PolicyImpact(
+                policy.rules().size(),
+                policy.tests().size(),
+                check.runTests().stream().map(file::locate).toList(),
+                PolicyProblemDetector.unmatchedSelectors(policy, view),
+                change == null ? null : change.pairs(),
+                change == null ? null : change.newlyDenied(),
+                change == null ? null : change.newlyAllowed());
+    }
+
+    private void set(RestExchange exchange) {
+        PolicyFile file = parsePolicy(exchange);
+        SetPolicy command = toCommand(file, exchange);
+        respondWithImpact(
+                exchange,
+                file.policy(),
+                DefaultPolicyStore.testAndSubmit(
+                        context.fabric(), exchange.actor(), exchange.requestId(), command, file::locate));
+    }
+
+    private void remove(RestExchange exchange) {
+        boolean merge = exchange.booleanParam("merge-tenants");
+        respondWithImpact(
+                exchange,
+                ALLOW_ALL,
+                context.api().policy().remove(exchange.actor(), exchange.requestId(), merge, exchange.ifMatch()));
+    }
+
+    /**
+     * Replaces the access policy and responds with the impact of the change. A retry gets the original response,
+     * because it is compared with the version before the one that the command created.
+     */
+    private void respondWithImpact(RestExchange exchange, AccessPolicy policy, CompletionStage<Integer> stored) {
+        support.respondAsync(exchange, stored, 200, number -> {
+            FabricStateView view = context.fabric().view();
+            AccessPolicy previous = versions(view).stream()
+                    .filter(version -> version.number() == number - 1)
+                    .findFirst()
+                    .map(PolicyVersion::policy)
+                    .orElse(null);
+            return impact(PolicyFile.of(policy), previous, view);
+        });
+    }
+
+    private void explain(RestExchange exchange) {
+        String from = requiredParam(exchange, "from");
+        String to = requiredParam(exchange, "to");
+        PortRange ports;
+        try {
+            ports = PortRange.parse(requiredParam(exchange, "port"));
+        } catch (IllegalArgumentException e) {
+            throw invalid("invalid query parameter 'port': " + e.getMessage());
+        }
+        support.respondToRead(
+                exchange, read -> new ConnectionExplainer(read.view(), context.presence()).explain(from, to, ports));
+    }
+
+    private static String requiredParam(RestExchange exchange, String name) {
+        return Stream.ofNullable(exchange.queryParam(name))
+                .filter(value -> !value.isBlank())
+                .findFirst()
+                .orElseThrow(() -> invalid("query parameter '" + name + "' is required"));
+    }
+}

@@ -1,0 +1,292 @@
+package io.wgfabric.manager.internal.policy;
+
+import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.validated;
+
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.internal.net.AddressRanges;
+import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.PortRange;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.GatewaySettings;
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.policy.AccessRule;
+import io.wgfabric.api.policy.PolicySelector;
+import io.wgfabric.core.internal.presence.NodePresenceTracker;
+import io.wgfabric.manager.client.model.PolicyExplanation;
+import io.wgfabric.manager.internal.nodes.NodeInfoMapper;
+import io.wgfabric.manager.internal.nodes.NodeResource;
+import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
+import io.wgfabric.protocol.internal.access.ClusterServices;
+import io.wgfabric.protocol.internal.access.TrafficSourceOrDestination;
+import io.wgfabric.protocol.internal.netmap.Netmap.Member;
+import io.wgfabric.protocol.internal.netmap.Netmap;
+import io.wgfabric.protocol.internal.netmap.NodeVisibility;
+import io.wgfabric.protocol.internal.wire.Heartbeat;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Predicts whether the overlay delivers a connection, and says why. It considers what the agents' packet filters do: the
+ * rules of the access policy, the approved and declined routes, and the traffic that is always allowed. It knows
+ * nothing of the hosts' own firewalls, or of paths outside the overlay. An instance evaluates a single view.
+ */
+public final class ConnectionExplainer {
+    private static final List<PortRange> GATEWAY_DNS = List.of(PortRange.parse("udp/53"), PortRange.parse("tcp/53"));
+
+    private final FabricStateView view;
+    private final NodePresenceTracker presence;
+    private final Netmap netmap;
+
+    private enum Location {
+        NODE,
+        /** An address that all gateways share. */
+        GATEWAY,
+        SUBNET,
+        INTERNET
+    }
+
+    /**
+     * One end of a connection.
+     *
+     * @param node the node itself, or the one that forwards to it
+     */
+    private record Party(String text, Location location, Member node, TrafficSourceOrDestination attributes) {
+        boolean isAgent() {
+            return location == Location.GATEWAY || (location == Location.NODE && !node.isDevice());
+        }
+
+        /** A device can use only its gateway as an exit node, and a manager only itself. */
+        boolean canUseExitNode(Member exit) {
+            return node.isDevice()
+                    ? exit.id().equals(node.gateway())
+                    : node.role() != NodeRole.MGMT || exit.equals(node);
+        }
+
+        boolean matches(List<PolicySelector> selectors) {
+            // An approved subnet is not part of the internet, even if it has public addresses.
+            return selectors.stream()
+                    .anyMatch(selector -> selector.equals(PolicySelector.INTERNET)
+                            ? location == Location.INTERNET
+                            : attributes.matches(selector));
+        }
+    }
+
+    /** Signals that one end of a connection is not attached to the overlay. */
+    private static final class UnreachableException extends Exception {
+        private static final long serialVersionUID = 1;
+
+        UnreachableException(String reason) {
+            super(reason);
+        }
+    }
+
+    public ConnectionExplainer(FabricStateView view, NodePresenceTracker presence) {
+        this.view = view;
+        this.presence = presence;
+        netmap = Netmap.of(view)
+                .orElseThrow(() -> ProblemDetailsException.unavailable("cluster is not initialized yet"));
+    }
+
+    /** Explains a connection. Each end is a node's name, ID or address, an address or subnet, or {@code internet}. */
+    public PolicyExplanation explain(String from, String to, PortRange ports) {
+        try {
+            Party source = resolve(from, null);
+            return explain(source, resolve(to, source), ports);
+        } catch (UnreachableException e) {
+            return denied(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private PolicyExplanation explain(Party source, Party target, PortRange ports) {
+        boolean entersOverlayAtRouter = source.location() == Location.SUBNET && target.isAgent();
+        if (source.node().equals(target.node()) && !entersOverlayAtRouter) {
+            return allowed("the traffic does not cross the overlay, so only the routes and firewall of "
+                    + source.node().name() + " apply");
+        }
+        for (Party party : List.of(source, target)) {
+            Optional<String> reason = heartbeat(party.node()).flatMap(Heartbeat::tunnelDownReason);
+            if (reason.isPresent()) {
+                return denied(party.text() + " is unreachable: " + reason.get());
+            }
+        }
+        Optional<String> declined = declinedRoute(source, target).or(() -> declinedRoute(target, source));
+        if (declined.isPresent()) {
+            return denied(declined.get());
+        }
+        AccessPolicy policy = view.cluster().flatMap(Cluster::accessPolicy).orElse(null);
+        if (policy == null) {
+            return allowed("no access policy is set, so all traffic is allowed");
+        }
+        List<AccessRule> rules = policy.expandedRules();
+        List<PortRange> allowedPorts = new ArrayList<>();
+        for (int i = 0; i < rules.size(); i++) {
+            AccessRule rule = rules.get(i);
+            if (source.matches(rule.from()) && target.matches(rule.to())) {
+                if (rule.allows(ports)) {
+                    return new PolicyExplanation(
+                            true,
+                            policy.describeRule(i) + " allows it: "
+                                    + policy.rules().get(i),
+                            i + 1);
+                }
+                allowedPorts.addAll(Objects.requireNonNull(rule.ports()));
+            }
+        }
+        if (ports.isCoveredBy(allowedPorts)) {
+            return allowed("several rules together allow it");
+        }
+        if (ports.isCoveredBy(servicePorts(source, target))) {
+            return allowed((ports.protocol() == PortRange.Protocol.ICMP ? "ping" : ports.toString())
+                    + " is always allowed, because the cluster itself uses it");
+        }
+        String warning = heartbeat(target.node())
+                .map(Heartbeat::filterError)
+                .map(reason -> "; however, " + target.text() + " does not enforce the policy: " + reason)
+                .orElse("");
+        return denied("no rule allows " + ports + " from " + source.text() + " to " + target.text() + warning);
+    }
+
+    /** Returns the reason if one end has declined the route to the other. A gateway still relays for its devices. */
+    private Optional<String> declinedRoute(Party local, Party remote) {
+        if (remote.location() != Location.SUBNET
+                || local.node().isDevice()
+                || local.node().equals(remote.node())) {
+            return Optional.empty();
+        }
+        return heartbeat(local.node()).map(Heartbeat::declinedRoutes).orElse(List.of()).stream()
+                .filter(remote.attributes().prefixes().get(0)::overlaps)
+                .findFirst()
+                .map(range -> local.node().name() + " declines the routes in " + range
+                        + "; change this on that node with 'fabric peer decline-routes'");
+    }
+
+    /** Returns the ports that are open without a rule. */
+    private List<PortRange> servicePorts(Party source, Party target) {
+        boolean toGateway = target.location() == Location.GATEWAY;
+        List<PortRange> ports = new ArrayList<>(toGateway ? GATEWAY_DNS : List.of());
+        if (source.location() == Location.NODE && target.isAgent() && mayUseServices(source.node(), target.node())) {
+            ports.addAll(ClusterServices.PORTS);
+            ports.add(PortRange.parse("icmp"));
+            target.node().apiPort().ifPresent(ports::add);
+        }
+        return ports;
+    }
+
+    private boolean mayUseServices(Member a, Member b) {
+        if (netmap.isHubAndSpoke()) {
+            return a.isInfrastructure()
+                    || b.isInfrastructure()
+                    || netmap.allowsAnyPort(a.flowEndpoint(), b)
+                    || netmap.allowsAnyPort(b.flowEndpoint(), a);
+        }
+        return NodeVisibility.of(view, null)
+                .sees(view.node(a.id()).orElseThrow(), view.node(b.id()).orElseThrow());
+    }
+
+    /** Locates the source of a connection, or its destination if the source is given. */
+    private Party resolve(String text, @Nullable Party source) throws UnreachableException {
+        Prefix prefix = parsePrefix(text);
+        if (prefix == null) {
+            return node(text, NodeResource.find(view, text));
+        }
+        if (prefix.equals(prefix.address().toPrefix())) {
+            Optional<Node> owner = view.node(prefix.address());
+            if (owner.isPresent()) {
+                return node(text, owner.get());
+            }
+            GatewaySettings gateways = netmap.gateways();
+            Optional<Member> gateway = Optional.ofNullable(source)
+                    .map(party -> party.node().gateway())
+                    .flatMap(netmap::member);
+            if (gateways != null && gateway.isPresent() && gateways.addresses().contains(prefix.address())) {
+                return new Party(
+                        text, Location.GATEWAY, gateway.get(), gateway.get().flowEndpoint());
+            }
+        }
+        if (AddressRanges.METADATA.stream().anyMatch(range -> range.contains(prefix))) {
+            throw new UnreachableException(text + " is a link-local or cloud metadata address, which is never routed");
+        }
+        TrafficSourceOrDestination attributes = TrafficSourceOrDestination.of(prefix);
+        List<Member> routers = routers(route -> route.length() > 0 && route.contains(prefix));
+        if (!routers.isEmpty()) {
+            return new Party(text, Location.SUBNET, routers.get(0), attributes);
+        }
+        if (source == null
+                || !attributes.matches(PolicySelector.INTERNET)
+                || netmap.pools().stream().anyMatch(pool -> pool.contains(prefix))) {
+            throw new UnreachableException(
+                    text + " is neither the overlay address of a node nor in an approved subnet");
+        }
+        return new Party(text, Location.INTERNET, exitNode(text, prefix, source), attributes);
+    }
+
+    private Party node(String text, Node node) throws UnreachableException {
+        Member member = netmap.member(node.id())
+                .orElseThrow(
+                        () -> new UnreachableException(node.name() + " is " + NodeInfoMapper.status(node, presence)));
+        return new Party(text, Location.NODE, member, member.flowEndpoint());
+    }
+
+    /** Returns an exit node that serves the destination. Managers do not know which one a node has selected. */
+    private Member exitNode(String text, Prefix destination, Party source) throws UnreachableException {
+        List<Member> exits =
+                routers(route -> route.length() == 0 && (destination.length() == 0 || route.contains(destination)))
+                        .stream()
+                        .filter(source::canUseExitNode)
+                        .toList();
+        if (exits.isEmpty()) {
+            throw new UnreachableException("no approved subnet route or exit node leads to " + text);
+        }
+        if (exits.contains(source.node())) {
+            return source.node();
+        }
+        return exits.stream()
+                .filter(exit -> heartbeat(exit).map(Heartbeat::exitSubnets).orElse(List.of()).stream()
+                        .noneMatch(subnet -> subnet.contains(destination)))
+                .findFirst()
+                .orElseThrow(() -> new UnreachableException(text + " is in a local network of the exit node "
+                        + exits.get(0).name() + ", not in the internet"));
+    }
+
+    private List<Member> routers(Predicate<Prefix> hasRoute) {
+        return netmap.members().stream()
+                .filter(member -> member.subnetRoutes().stream().anyMatch(hasRoute))
+                .toList();
+    }
+
+    /** Returns the last heartbeat of a node, or of its gateway if it is a device. */
+    private Optional<Heartbeat> heartbeat(Member node) {
+        return presence.last(Objects.requireNonNullElse(node.gateway(), node.id()))
+                .map(NodePresenceTracker.LastHeartbeat::heartbeat);
+    }
+
+    /** Returns the addresses that the text denotes, or null if it is a name or ID. */
+    private static @Nullable Prefix parsePrefix(String text) {
+        if (text.equals(PolicySelector.INTERNET.value())) {
+            return Prefix.parse("0.0.0.0/0");
+        }
+        if (text.contains("/")) {
+            return validated(() -> Prefix.parse(text));
+        }
+        try {
+            return Address.parse(text).toPrefix();
+        } catch (IllegalArgumentException e) {
+            return null;
+        }
+    }
+
+    private static PolicyExplanation allowed(String reason) {
+        return new PolicyExplanation(true, reason, null);
+    }
+
+    private static PolicyExplanation denied(String reason) {
+        return new PolicyExplanation(false, reason, null);
+    }
+}

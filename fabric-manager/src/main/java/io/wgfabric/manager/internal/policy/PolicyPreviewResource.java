@@ -1,0 +1,91 @@
+package io.wgfabric.manager.internal.policy;
+
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.MANAGER;
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.VIEWER;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.POST;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
+import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.validated;
+
+import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.net.PortRange;
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.policy.FlowQuery;
+import io.wgfabric.api.policy.FlowRecord;
+import io.wgfabric.api.policy.FlowResult;
+import io.wgfabric.api.policy.PolicySelector;
+import io.wgfabric.core.internal.policy.PolicyEvaluator;
+import io.wgfabric.manager.internal.flows.FlowStore;
+import io.wgfabric.manager.internal.rest.routing.ApiRoute;
+import io.wgfabric.manager.internal.rest.routing.ApiTag;
+import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.RestExchange;
+import io.wgfabric.protocol.internal.access.TrafficSourceOrDestination;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+
+/** The REST endpoint that finds the recorded connections that a policy would deny. */
+public final class PolicyPreviewResource {
+    private final FlowStore flows;
+    private final AsyncRestResponder support;
+
+    public PolicyPreviewResource(FlowStore flows, AsyncRestResponder support) {
+        this.flows = flows;
+        this.support = support;
+    }
+
+    public List<ApiRoute> routes() {
+        return List.of(route(POST, PolicyPreviewRequest.PATH, this::preview, VIEWER, MANAGER)
+                .named(ApiTag.POLICY, "previewPolicy")
+                .describedAs("Lists the allowed flows of the flow logs that an access policy would deny.")
+                .accepts(PolicyPreviewRequest.class)
+                .returns(FlowResult.class)
+                .withoutIdempotencyKey());
+    }
+
+    private void preview(RestExchange exchange) {
+        PolicyPreviewRequest request = exchange.parseBody(PolicyPreviewRequest.class);
+        Optional<AccessPolicy> proposed = Optional.ofNullable(request.text())
+                .map(text -> validated(() -> PolicyFile.parse(text.getBytes(StandardCharsets.UTF_8), "policy")))
+                .map(PolicyFile::policy);
+        Map<String, Set<String>> tags = Objects.requireNonNullElse(request.tags(), Map.of());
+        support.respondAsync(exchange, support.readLatest().thenCompose(read -> {
+            exchange.markStale(read.stale());
+            FlowStore.Filter denied = proposed.or(() -> read.view().cluster().flatMap(Cluster::accessPolicy))
+                    .<FlowStore.Filter>map(
+                            policy -> new DeniedFlowFilter(new PolicyEvaluator(policy, List.of()), read.view(), tags))
+                    .orElse((source, destination, port) -> false);
+            return flows.query(FlowQuery.ALL.withAllowed(true), denied);
+        }));
+    }
+
+    /** Selects the flows that no rule would allow if they happened again. */
+    private record DeniedFlowFilter(PolicyEvaluator policy, FabricStateView view, Map<String, Set<String>> tags)
+            implements FlowStore.Filter {
+        @Override
+        public boolean test(FlowRecord.Party source, FlowRecord.Party destination, PortRange port) {
+            return policy.firstMatchingRule(resolve(source), resolve(destination), port, view.routers())
+                    .isEmpty();
+        }
+
+        /** A node that has left keeps its recorded attributes, because its successor is likely to have the same. */
+        private TrafficSourceOrDestination resolve(FlowRecord.Party party) {
+            return Optional.ofNullable(party.node())
+                    .flatMap(view::node)
+                    .map(this::withProposedTags)
+                    .orElseGet(() -> TrafficSourceOrDestination.of(party));
+        }
+
+        private TrafficSourceOrDestination withProposedTags(Node node) {
+            Set<String> labels = PolicySelector.labelsOf(
+                    tags.getOrDefault(node.name().text(), node.tags()),
+                    node.enrollment().owner());
+            return TrafficSourceOrDestination.of(node.name(), node.role(), labels, node.addresses());
+        }
+    }
+}

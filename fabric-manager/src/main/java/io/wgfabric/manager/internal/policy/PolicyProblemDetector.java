@@ -1,0 +1,77 @@
+package io.wgfabric.manager.internal.policy;
+
+import io.wgfabric.api.internal.state.Cluster;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.policy.PolicySelector;
+import io.wgfabric.core.internal.policy.PolicyEvaluator;
+import io.wgfabric.core.internal.tenants.TenantIsolationHandler;
+import io.wgfabric.manager.client.model.StatusResponse.PolicyProblems;
+import io.wgfabric.protocol.internal.access.TrafficSourceOrDestination;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Checks the active access policy against the current nodes. Caches the result until either changes. Thread-safe. */
+public final class PolicyProblemDetector {
+    private static final int MAX_REPORTED = 20;
+
+    private record Input(AccessPolicy policy, List<TrafficSourceOrDestination> nodes, List<Prefix> pools) {}
+
+    private record Result(Input input, @Nullable PolicyProblems problems) {}
+
+    private volatile @Nullable Result latest;
+
+    /** Returns the problems of the policy, or null if there are none. */
+    public @Nullable PolicyProblems detect(Cluster cluster, FabricStateView view) {
+        AccessPolicy policy = cluster.accessPolicy().orElse(null);
+        if (policy == null) {
+            return null;
+        }
+        Input input = new Input(policy, PolicyEvaluator.activeNodes(view), cluster.pools());
+        Result result = latest;
+        if (result == null || !result.input().equals(input)) {
+            result = new Result(input, evaluate(input));
+            latest = result;
+        }
+        return result.problems();
+    }
+
+    private static @Nullable PolicyProblems evaluate(Input input) {
+        List<String> failed = new PolicyEvaluator(input.policy(), input.nodes())
+                .runTests().stream().limit(MAX_REPORTED).toList();
+        List<String> unmatched = unmatchedSelectors(input);
+        return failed.isEmpty() && unmatched.isEmpty() ? null : new PolicyProblems(failed, unmatched);
+    }
+
+    /** Returns the selectors of any policy that should match a current node, but do not. */
+    static List<String> unmatchedSelectors(AccessPolicy policy, FabricStateView view) {
+        return unmatchedSelectors(new Input(
+                policy,
+                PolicyEvaluator.activeNodes(view),
+                view.cluster().orElseThrow().pools()));
+    }
+
+    private static List<String> unmatchedSelectors(Input input) {
+        return input.policy()
+                .selectors()
+                .distinct()
+                .filter(selector -> isUnmatched(selector, input))
+                .limit(MAX_REPORTED)
+                .map(PolicySelector::toString)
+                .toList();
+    }
+
+    private static boolean isUnmatched(PolicySelector selector, Input input) {
+        boolean expectsNode = switch (selector.kind()) {
+            case ANY, INTERNET -> false;
+            case NODE, ROLE, USER, USER_GROUP -> true;
+            // A tenant's rule is created before its first node joins.
+            case TAG -> !TenantIsolationHandler.isTenant(selector);
+            // The members of a group are reported individually.
+            case GROUP -> input.policy().expandGroups(List.of(selector)).isEmpty();
+            case NETWORK -> input.pools().stream().anyMatch(pool -> pool.contains(selector.prefix()));
+        };
+        return expectsNode && input.nodes().stream().noneMatch(node -> node.matches(selector));
+    }
+}

@@ -1,9 +1,0 @@
-package io.wgfabric.manager.internal.rest.auth;
-
-/** A sign-in with a device code that is in progress (RFC 8628). Clients hold it only in encrypted form. */
-record DeviceGrant(String deviceCode, String verifier) {
-    @Override
-    public String toString() {
-        return "DeviceGrant";
-    }
-}

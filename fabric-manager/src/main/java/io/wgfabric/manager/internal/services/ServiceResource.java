@@ -1,0 +1,107 @@
+package io.wgfabric.manager.internal.services;
+
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.MANAGER;
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.NODE;
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.OPERATOR;
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.VIEWER;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.DELETE;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.GET;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.PUT;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
+import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.validated;
+
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.net.ServiceInfo;
+import io.wgfabric.core.ServiceRegistry;
+import io.wgfabric.core.internal.services.DefaultServiceRegistry;
+import io.wgfabric.manager.internal.rest.messages.ApiRequests;
+import io.wgfabric.manager.internal.rest.routing.ApiParameter;
+import io.wgfabric.manager.internal.rest.routing.ApiRoute;
+import io.wgfabric.manager.internal.rest.routing.ApiTag;
+import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.RestExchange;
+import io.wgfabric.protocol.internal.wire.ReplicaStatus;
+import java.util.List;
+import java.util.function.BiPredicate;
+
+/** REST endpoints for services. Nodes announce their services in heartbeats. */
+public final class ServiceResource {
+    private static final ApiParameter SERVICE =
+            ApiParameter.path("service", NodeName.class, "Name of the service, without the domain.");
+
+    private final ServiceRegistry services;
+    private final AsyncRestResponder support;
+    private final BiPredicate<NodeId, FabricStateView> isApplied;
+
+    /** @param isApplied whether a node and its peers have applied a state */
+    public ServiceResource(
+            ServiceRegistry services, AsyncRestResponder support, BiPredicate<NodeId, FabricStateView> isApplied) {
+        this.services = services;
+        this.support = support;
+        this.isApplied = isApplied;
+    }
+
+    public List<ApiRoute> routes() {
+        return List.of(
+                route(GET, "/v1/services", this::list, VIEWER, MANAGER)
+                        .named(ApiTag.SERVICES, "listServices")
+                        .describedAs("Lists services with their current replicas, ordered by name.")
+                        .returnsPage(ServiceInfo.class),
+                route(PUT, "/v1/services/{service}", this::set, OPERATOR, MANAGER)
+                        .named(ApiTag.SERVICES, "setService")
+                        .describedAs("Creates a service, or changes its tag.")
+                        .parameter(SERVICE)
+                        .accepts(ApiRequests.SetServiceRequest.class)
+                        .returns(ServiceInfo.class),
+                route(DELETE, "/v1/services/{service}", this::remove, OPERATOR, MANAGER)
+                        .named(ApiTag.SERVICES, "removeService")
+                        .describedAs("Removes a service.")
+                        .parameter(SERVICE),
+                route(GET, "/v1/services/{service}/replica", this::showReplica, NODE)
+                        .named(ApiTag.AGENT, "getReplicaStatus")
+                        .describedAs("Returns whether the name of a service resolves to the requesting node.")
+                        .parameter(SERVICE)
+                        .returns(ReplicaStatus.class));
+    }
+
+    private void list(RestExchange exchange) {
+        support.respondToRead(
+                exchange,
+                read -> exchange.page(
+                        read,
+                        DefaultServiceRegistry.describe(read.view()).stream(),
+                        service -> service.name().text(),
+                        service -> service));
+    }
+
+    private void set(RestExchange exchange) {
+        String tag = exchange.parseBody(ApiRequests.SetServiceRequest.class).tag();
+        support.respondAsync(exchange, services.set(exchange.actor(), exchange.requestId(), name(exchange), tag));
+    }
+
+    private void remove(RestExchange exchange) {
+        support.respondNoContent(exchange, services.remove(exchange.actor(), exchange.requestId(), name(exchange)));
+    }
+
+    private void showReplica(RestExchange exchange) {
+        NodeName service = name(exchange);
+        support.respondToRead(exchange, read -> {
+            FabricStateView view = read.confirmedView();
+            Node node = view.node(new NodeId(exchange.actor().id())).orElse(null);
+            if (node == null) {
+                return new ReplicaStatus(false, false, false);
+            }
+            return new ReplicaStatus(
+                    view.cluster().orElseThrow().dns().isEligible(node, service),
+                    node.routing().services().contains(service),
+                    isApplied.test(node.id(), view));
+        });
+    }
+
+    private static NodeName name(RestExchange exchange) {
+        return validated(() -> new NodeName(exchange.pathParam("service")));
+    }
+}

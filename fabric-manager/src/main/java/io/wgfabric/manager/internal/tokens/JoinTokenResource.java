@@ -1,0 +1,170 @@
+package io.wgfabric.manager.internal.tokens;
+
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.MANAGER;
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.OPERATOR;
+import static io.wgfabric.manager.internal.rest.routing.AccessRequirement.VIEWER;
+import static io.wgfabric.manager.internal.rest.routing.ApiParameter.path;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.DELETE;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.GET;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.POST;
+import static io.wgfabric.manager.internal.rest.routing.ApiRoute.route;
+import static io.wgfabric.manager.internal.rest.routing.ProblemDetailsException.invalid;
+
+import io.wgfabric.api.CommandRejectedException;
+import io.wgfabric.api.CommandRejection;
+import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.TokenInfo;
+import io.wgfabric.api.common.NodeRole;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.internal.state.FabricStateView;
+import io.wgfabric.api.internal.state.Node;
+import io.wgfabric.api.internal.state.Token;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.TokenIssuer;
+import io.wgfabric.manager.client.model.CreateTokenResponse;
+import io.wgfabric.manager.client.model.JoinedNode;
+import io.wgfabric.manager.client.model.TokenDetails;
+import io.wgfabric.manager.internal.devices.QrImage;
+import io.wgfabric.manager.internal.rest.RestApiDependencies;
+import io.wgfabric.manager.internal.rest.routing.ApiParameter;
+import io.wgfabric.manager.internal.rest.routing.ApiRoute;
+import io.wgfabric.manager.internal.rest.routing.ApiTag;
+import io.wgfabric.manager.internal.rest.routing.AsyncRestResponder;
+import io.wgfabric.manager.internal.rest.routing.ProblemDetailsException;
+import io.wgfabric.manager.internal.rest.routing.RestExchange;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** REST endpoints for join tokens. */
+public final class JoinTokenResource {
+    private static final ApiParameter TOKEN_ID = path("id", TokenId.class, "ID of the token, not the token itself.");
+
+
+    private final RestApiDependencies context;
+    private final AsyncRestResponder support;
+
+    public JoinTokenResource(RestApiDependencies context, AsyncRestResponder support) {
+        this.context = context;
+        this.support = support;
+    }
+
+    public List<ApiRoute> routes() {
+return List.of(
+route(POST, "/v1/tokens", this::create, OPERATOR, MANAGER)
+                        .named(ApiTag.TOKENS, "createToken")
+                        .describedAs("Creates a join token. The token itself is returned only once.")
+                        .accepts(CreateTokenRequest.class)
+                        .returns(201, CreateTokenResponse.class),
+route(GET, "/v1/tokens", this::list, VIEWER, MANAGER)
+                        .named(ApiTag.TOKENS, "listTokens")
+                        .describedAs("Lists join tokens, ordered by ID, without their secrets.")
+                        .returnsPage(TokenInfo.class),
+route(GET, "/v1/tokens/{id}", this::show, VIEWER, MANAGER)
+                        .named(ApiTag.TOKENS, "getToken")
+                        .describedAs("Returns a join token without its secret, and the nodes that joined with it.")
+                        .parameter(TOKEN_ID)
+                        .returns(TokenDetails.class),
+route(DELETE, "/v1/tokens/{id}", this::revoke, OPERATOR, MANAGER)
+                        .named(ApiTag.TOKENS, "revokeToken")
+                        .describedAs("Revokes a join token, so that no more nodes can join with it.")
+                        .parameter(TOKEN_ID)
+                        .query("cascade", boolean.class, "Also quarantine the nodes that joined with the token.")
+                        .returns(TokenInfo.class));
+}
+
+
+    private void create(RestExchange exchange) {
+        Actor actor = exchange.actor();
+        RequestId requestId = exchange.requestId();
+        CreateTokenRequest body = exchange.parseBody(CreateTokenRequest.class);
+        TokenIssuer issuer = context.api().tokens();
+        exchange.noStore();
+        CompletionStage<?> ready = NodeRole.DEVICE.text().equals(body.role())
+                ? context.devices().ensureGateways(false)
+                : CompletableFuture.completedStage(null);
+        CompletionStage<TokenIssuer.IssuedToken> issued =
+                ready.thenCompose(ignored -> issuer.issue(actor, requestId, body));
+        support.respondAsync(exchange, issued, 201, this::createdResponse);
+    }
+
+    /** Builds the response for a new token. A device cannot run the CLI, so its user gets a link to the web UI. */
+    private CreateTokenResponse createdResponse(TokenIssuer.IssuedToken issued) {
+        NodeRole role = NodeRole.parse(issued.token().role());
+        if (role != NodeRole.DEVICE) {
+            return new CreateTokenResponse(
+                    issued.token(), issued.text(), TokenInfo.joinCommand(role, issued.text()), null);
+        }
+        String link = context.webUiUrl() + "#join=" + issued.text();
+        String qrCode = QrImage.of(link).map(QrImage::svg).orElse(null);
+        return new CreateTokenResponse(issued.token(), issued.text(), link, qrCode);
+    }
+
+    private void list(RestExchange exchange) {
+        support.respondToRead(exchange, read -> {
+            Stream<Token> tokens = read.view().tokens().stream().filter(token -> !token.isExchanged());
+            return exchange.page(read, tokens, token -> token.id().text(), this::row);
+        });
+    }
+
+    private void show(RestExchange exchange) {
+        TokenId id = parseId(exchange);
+        support.respondToRead(exchange, read -> details(row(find(read.view(), id)), read.view(), read.staleFlag()));
+    }
+
+    private void revoke(RestExchange exchange) {
+        TokenId id = parseId(exchange);
+        boolean cascade = exchange.booleanParam("cascade");
+        CompletionStage<TokenInfo> revoked =
+                context.api().tokens().revoke(exchange.actor(), exchange.requestId(), id, cascade);
+        support.respondAsync(exchange, revoked.exceptionallyCompose(failure -> {
+            // An unknown token means 403 for a joining node, but 404 here.
+            boolean unknown = failure instanceof CommandRejectedException rejected
+                    && rejected.rejection().reason() == CommandRejection.Reason.TOKEN_UNKNOWN;
+            return CompletableFuture.failedFuture(unknown ? notFound(id.text()) : failure);
+        }));
+    }
+
+    private TokenInfo row(Token token) {
+        return token.toInfo(context.fabric().time());
+    }
+
+    private static Token find(FabricStateView view, TokenId id) {
+        return view.token(id).orElseThrow(() -> notFound(id.text()));
+    }
+
+    private static TokenId parseId(RestExchange exchange) {
+        String text = exchange.pathParam("id");
+        if (!TokenId.isValid(text)) {
+            throw invalid("invalid token ID: expected a value such as t-0123456789abc; see 'fabric token list'");
+        }
+        return new TokenId(text);
+    }
+
+    private static ProblemDetailsException notFound(String id) {
+        return new ProblemDetailsException(
+                404, CommandRejection.Reason.TOKEN_UNKNOWN, "token " + id + " not found; see 'fabric token list'");
+    }
+
+    /** Returns this token's details, including the nodes that joined with it. They are in join order. */
+    private static TokenDetails details(TokenInfo token, FabricStateView view, @Nullable Boolean stale) {
+        Stream<JoinedNode> current =
+                token.nodes().stream().flatMap(node -> view.node(node).stream()).map(node -> joinedNode(node, null));
+        Stream<JoinedNode> removed = view.removedNodes().stream()
+                .filter(tombstone -> token.id().equals(tombstone.node().token()))
+                .map(tombstone -> joinedNode(tombstone.node(), tombstone.removed()));
+        List<JoinedNode> joinedNodes = Stream.concat(current, removed)
+                .sorted(Comparator.comparing(JoinedNode::joined).thenComparing(JoinedNode::id))
+                .toList();
+        return new TokenDetails(token, joinedNodes, stale);
+    }
+
+    private static JoinedNode joinedNode(Node node, @Nullable Instant removed) {
+        return new JoinedNode(node.id(), node.name(), node.joined(), removed);
+    }
+}

@@ -1,0 +1,70 @@
+package io.wgfabric.manager.internal.policy;
+
+import static org.junit.jupiter.api.Assertions.assertAll;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.manager.internal.rest.routing.StrictYamlParser;
+import io.wgfabric.manager.internal.rest.routing.YamlDocument;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+final class PolicyFileTest {
+    private static final String RULES = "rules:\n- {name: a, from: ['*'], to: ['*']}\n";
+
+    private static PolicyFile parse(String text) {
+        return PolicyFile.parse(text.getBytes(StandardCharsets.UTF_8), "file");
+    }
+
+    @Test
+    void ruleNameCannotLookLikeRuleNumber() {
+        String message = assertThrows(
+                        IllegalArgumentException.class, () -> parse(RULES + "- {name: '#1', from: ['*'], to: ['*']}"))
+                .toString();
+        assertTrue(message.contains("'name' must not start with '#'"), message);
+    }
+
+    @Test
+    void errorsNameTheirLineAndRule() {
+        Map<String, String> errors = Map.of(
+                "- {name: a, from: ['*'], to: ['*']}", "line 3: rule 2 (a): an earlier rule has the same name",
+                "- {name: b, from: [web], to: ['*']}", "line 3: rule 2 (b): group web is not defined",
+                "- {name: \"\\e[2J\", from: ['*'], to: ['*']}", "line 3: field 'rules[1]': 'name' must be",
+                "- from: ['*']\n  to: ['*']\n  ports:\n  - tcp/1\n  - 22", "line 7: field 'rules[1].ports[1]'",
+                "- from: ['*']\n  port: []\n  to: ['*']", "line 4: unknown field 'rules[1].port'",
+                "- {from: ['*'\n\n}", "line 5: while parsing a flow sequence that starts in line 3",
+                "groups:\n  a: []\n  b: [a]", "line 5: group b contains another group",
+                "groups:\n  a: []\n  B: []", "line 5: group B has an invalid name",
+                "tests:\n- {to: '*', deny: [tcp]}", "line 4: field 'tests.from' is required",
+                "tests:\n- {from: a, to: '*', deny: [tcp]}", "line 4: test 1: group a is not defined");
+        assertAll(errors.entrySet().stream().map(error -> () -> {
+            String message = assertThrows(IllegalArgumentException.class, () -> parse(RULES + error.getKey()))
+                    .toString();
+            assertTrue(message.contains("file, " + error.getValue()), message);
+        }));
+    }
+
+    @Test
+    void textNeverHidesARule() {
+        assertEquals(
+                "# a\n" + RULES, parse("# a\r" + RULES.replace("\n", "\r\n")).text());
+        PolicyFile disguised =
+                parse("rules: [{ports: [tcp/1], name: 'a\n# version 1, set by ', from: ['*'], to: ['*']}, {name: 'b\n"
+                        + "c', from: ['*'], to: ['*']}]");
+        assertEquals(2, disguised.policy().rules().size());
+        assertNull(disguised.text());
+    }
+
+    @Test
+    void blockKeepsItsOwnCommentsOnly() {
+        String text = "# Why\n\n" + RULES + "# End\n";
+        String file = "# Top\n" + PolicyFile.toBlock("policy", "---\n" + text).orElseThrow() + "\n# Next\npools: []";
+        YamlDocument document = StrictYamlParser.parse(file.getBytes(StandardCharsets.UTF_8), "file", "policy");
+        assertEquals(text, PolicyFile.read(document, "policy").text());
+        assertEquals(Optional.empty(), PolicyFile.toBlock("policy", RULES + "...\n"));
+    }
+}

@@ -1,4 +1,0 @@
-@NullMarked
-package io.wgfabric.protocol.internal.system;
-
-import org.jspecify.annotations.NullMarked;
